@@ -5,7 +5,7 @@ import { defineConfig } from 'vitest/config'
 const conditions = ['stratakv-source', 'node', 'import', 'default']
 const typescriptLoader = new URL('test/run-typescript.mjs', import.meta.url).href
 
-const folders = ['packages/*', 'wasm', 'examples/*', 'bench', 'conformance', 'sim', 'fuzz', '.']
+const directories = ['packages/*', 'wasm', 'examples/*', 'bench', 'conformance', 'sim', 'fuzz', '.']
 
 export default defineConfig({
   test: {
@@ -21,7 +21,9 @@ export default defineConfig({
       ssr: { resolve: { conditions } },
       test: {
         name,
-        include: folders.map((folder) => `${folder}/test/**/*${name === 'compliance' ? 'compliance' : ''}.test.ts`),
+        include: directories.map(
+          (directory) => `${directory}/test/**/*${name === 'compliance' ? 'compliance' : ''}.test.ts`,
+        ),
         exclude: ['**/node_modules/**', ...(name === 'unit' ? ['**/*compliance.test.ts'] : [])],
         // Files share a process and the modules in it, which are loaded once instead of three hundred times.
         isolate: false,

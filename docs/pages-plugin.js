@@ -16,8 +16,8 @@ export function load(app) {
     // In the section "Implement your own", the page "Implement your own Clock" is called Clock, and the first page Overview.
     page.name = heading[1] === ownParts ? 'Overview' : heading[1].replace(`${ownParts} `, '')
     const path = relative(root, page.project.files.getReflectionPath(page))
-    const folder = Object.keys(sections).find((name) => path.startsWith(`${name}/`))
-    page.frontmatter.category = folder === undefined ? 'Reference' : sections[folder]
+    const directory = Object.keys(sections).find((name) => path.startsWith(`${name}/`))
+    page.frontmatter.category = directory === undefined ? 'Reference' : sections[directory]
   })
 
   // In a package with several entry points, `.` has no name, so it is called `index`.

@@ -9,13 +9,13 @@ import { fileURLToPath } from 'node:url'
 const ts = createRequire(new URL('../tools/package.json', import.meta.url))('typescript')
 
 /** The modules of a package that others import, by the name after the package's: none for a command. */
-function exportsOf(folder) {
-  const { exports = {} } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+function exportsOf(directory) {
+  const { exports = {} } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'))
   return Object.entries(exports)
     .filter(([, target]) => target['stratakv-source'] !== undefined)
     .map(([name, target]) => ({
       displayName: name.replace(/^\.\/?/, ''),
-      path: join(folder, target['stratakv-source']),
+      path: join(directory, target['stratakv-source']),
     }))
 }
 
@@ -25,8 +25,10 @@ export function load(app) {
   let entries
   let program
   app.on(app.constructor.EVENT_BOOTSTRAP_END, () => {
-    const folders = app.options.getValue('entryPoints').map((folder) => fileURLToPath(new URL(folder, import.meta.url)))
-    entries = new Map(folders.map((folder) => [folder, exportsOf(folder)]))
+    const directories = app.options
+      .getValue('entryPoints')
+      .map((directory) => fileURLToPath(new URL(directory, import.meta.url)))
+    entries = new Map(directories.map((directory) => [directory, exportsOf(directory)]))
   })
 
   // TypeDoc requests the entry points of one package after another, with the options of that package.

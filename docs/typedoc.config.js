@@ -5,7 +5,7 @@ const path = (relative) => fileURLToPath(new URL(relative, import.meta.url))
 
 /** The directories of all packages that have a package.json. Planned packages have only a README. */
 const packages = [...readdirSync(path('../packages')).map((name) => `../packages/${name}`), '../wasm'].filter(
-  (folder) => existsSync(path(`${folder}/package.json`)),
+  (directory) => existsSync(path(`${directory}/package.json`)),
 )
 
 /** Order of the guides. A guide that is not named here comes last. */
@@ -18,11 +18,11 @@ const guideOrder = [
   'compose',
   'tls',
   'access',
-  'slow-night',
+  'profiling',
   'pd',
   'three-machines',
   'operations',
-  'api-v2-move',
+  'api-v2-migration',
 ]
 
 const rankOf = (name) => guideOrder.indexOf(name.replace('.md', '')) >>> 0

@@ -7,15 +7,16 @@ source scripts/steps.sh
 export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/stratakv/cargo}
 
 check_lint() { npm run --silent lint && npm run --silent types; }
+check_unused() { node tools/run.mjs knip --config tools/knip.jsonc --no-progress --no-config-hints; }
 check_tests() { node scripts/test.mjs --all; }
 check_raft-scenarios() { node conformance/dist/raft-scenarios/main.js; }
 check_sim() { node sim/dist/main.js --kept; }
 check_chaos() { ! command -v go >/dev/null || npm run --silent chaos -- --seconds 60; }
 check_clients() { node conformance/dist/main.js --fast; }
-check_docs() { node tools/run.mjs typedoc --options docs/typedoc.config.js && npm run --silent docs:look; }
+check_docs() { node tools/run.mjs typedoc --options docs/typedoc.config.js && npm run --silent docs:check; }
 
 check_browser() {
-  node tools/run.mjs browser/look-at-dashboard.mjs data flow-control stores transactions && node tools/run.mjs browser/test.mjs
+  node tools/run.mjs browser/check-dashboard.mjs data flow-control stores transactions && node tools/run.mjs browser/test.mjs
 }
 
 # Runs after `tests`, so that a fresh clone is tested without the native backend too.
@@ -39,7 +40,7 @@ check_benchmarks() {
 tree_state() { git status --porcelain && git diff HEAD; }
 check_generated() { npm run --silent generate && diff <(echo "$tree_before") <(echo "$(tree_state)"); }
 
-steps=(lint tests packages native raft-scenarios sim chaos clients docs browser benchmarks generated)
+steps=(lint unused tests packages native raft-scenarios sim chaos clients docs browser benchmarks generated)
 [ $# -gt 0 ] || set -- "${steps[@]}"
 for name in "$@"; do
   declare -F "check_$name" >/dev/null || { echo "unknown step $name; the steps are: ${steps[*]}" >&2; exit 2; }

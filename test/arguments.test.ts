@@ -7,7 +7,7 @@ import { openLevelEngine } from '@stratakv/level-engine'
 import { createMemoryDisk, createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
-import { createChecksum, createKernels, createTwinChecksum, findNativeChecksum } from '@stratakv/wasm'
+import { createChecksum, createKernels, createReferenceChecksum, findNativeChecksum } from '@stratakv/wasm'
 import { describe, expect, it, onTestFinished } from 'vitest'
 
 const root = join(import.meta.dirname, '..')
@@ -29,7 +29,7 @@ async function expectRejected(argument: string, target: object, method: string, 
 
 describe('exported functions and constructors', async () => {
   /** Control-flow primitives that accept any value, the checks themselves, and a parser with an error of its own. */
-  const takesAnything =
+  const acceptsAnything =
     /^(assert|unreachable|chain|isPromise|wait|settle|runSteps|withDefaults|check(Argument|Bytes|NoSurplus)|\w+Check|valid[A-Z]\w+|fromHex)$/
   const readme = await readFile(join(root, 'README.md'), 'utf8')
   const directories = [...readme.matchAll(/^\| \[`@stratakv\/[^`]+`\]\(([^)]+)\)/gm)].map(([, path]) => path!)
@@ -58,7 +58,7 @@ describe('exported functions and constructors', async () => {
         const source = entry['stratakv-source']
         if (source === undefined || /compliance|\/gen\//.test(source)) continue
         for (const [name, value] of Object.entries(await import(join(root, directory, source)))) {
-          if (typeof value !== 'function' || value.prototype instanceof Error || takesAnything.test(name)) continue
+          if (typeof value !== 'function' || value.prototype instanceof Error || acceptsAnything.test(name)) continue
           // A class with static factories has a private constructor.
           const factories = Object.getOwnPropertyNames(value).filter((each) => /^(open|load|create)/.test(each))
           for (const factory of factories) {
@@ -135,7 +135,10 @@ it.each([
 })
 
 it('checksums reject strings', async () => {
-  const checksums = [createTwinChecksum(), createChecksum({ kernels: createKernels(), native: findNativeChecksum() })]
+  const checksums = [
+    createReferenceChecksum(),
+    createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
+  ]
   for (const checksum of checksums) {
     for (const method of ['crc32', 'crc32c', 'crc64']) {
       for (const text of ['a', 'a'.repeat(100_000)]) await expectRejected('data', checksum, method, text)

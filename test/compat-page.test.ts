@@ -95,10 +95,10 @@ describe('docs/compat.md', () => {
     const disagreeing: string[] = []
     for (const { path, status } of rpcRows) {
       for (const port of portsOf(path)) {
-        const answer = await port.call(path)
-        const isServed = answer.status !== unimplementedStatus
+        const response = await port.call(path)
+        const isServed = response.status !== unimplementedStatus
         if (isServed !== (status !== 'unimplemented'))
-          disagreeing.push(`${path}: ${status}, but gives ${answer.status}`)
+          disagreeing.push(`${path}: ${status}, but gives ${response.status}`)
       }
     }
     expect(disagreeing).toEqual([])
@@ -107,16 +107,16 @@ describe('docs/compat.md', () => {
   it('matches the responses of BatchCommands, command by command', async () => {
     const rows = tableRows(page, '## Commands in BatchCommands')
     const numbers = new Map(rows.map(([number, name, status]) => [Number(number), { name, status }]))
-    const answered: Record<string, string> = {}
+    const statuses: Record<string, string> = {}
     for (const [number, { name }] of numbers) {
       const request = batchOf(number)
       expect(tikvpb.BatchCommandsRequest.decode(request).requests[0]!.cmd?.case, `command ${number}`).toBe(name)
       const { messages } = await store.call(tikvStreamPath, request)
       const { responses } = tikvpb.BatchCommandsResponse.decode(messages[0]!)
-      const isRefused = messages[0]!.includes('is not served by this version')
-      answered[name!] = responses[0]!.cmd === undefined ? 'unknown' : isRefused ? 'refused' : 'served'
+      const isRejected = messages[0]!.includes('is not supported by this version')
+      statuses[name!] = responses[0]!.cmd === undefined ? 'unknown' : isRejected ? 'rejected' : 'served'
     }
-    expect(answered).toEqual(Object.fromEntries(rows.map(([, name, status]) => [name, status])))
+    expect(statuses).toEqual(Object.fromEntries(rows.map(([, name, status]) => [name, status])))
     const known = maxFieldNumbers.filter(
       (number) => tikvpb.BatchCommandsRequest.decode(batchOf(number)).requests[0]!.cmd,
     )
@@ -126,10 +126,10 @@ describe('docs/compat.md', () => {
   it('lists HTTP paths that exist', async () => {
     for (const [path, port] of tableRows(page, '## HTTP paths')) {
       const url = `${port === 'status' ? statusUrl : pdUrl}${path!.replaceAll(/{\w+}/g, '1')}`
-      const answer = await fetch(url)
+      const response = await fetch(url)
       // A missing store, region or scheduler also returns 404.
-      const isThere = answer.status !== 404 || !/no such path|^path not found/.test(await answer.text())
-      expect([url, isThere]).toEqual([url, true])
+      const exists = response.status !== 404 || !/no such path|^path not found/.test(await response.text())
+      expect([url, exists]).toEqual([url, true])
     }
   })
 

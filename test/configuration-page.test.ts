@@ -12,7 +12,7 @@ function page(): string {
   }
   const sections = [...tables].map(
     ([table, rows]) =>
-      `## ${table || 'Top of the file'}\n\n| Key | Default | Meaning |\n|---|---|---|\n${rows.join('\n')}\n`,
+      `## ${table || 'Top-level keys'}\n\n| Key | Default | Meaning |\n|---|---|---|\n${rows.join('\n')}\n`,
   )
   return `${intro}\n${sections.join('\n')}`
 }
@@ -21,23 +21,23 @@ const intro = `<!-- Generated from the configuration keys by test/configuration-
 
 # Configuration
 
-This page lists all keys of the configuration file. The file has TiKV's TOML format. Keys that TiKV has too keep their names.
+This page lists all configuration keys. The file uses TiKV's TOML format, and keys that also exist in TiKV have the same names.
 
-\`stratakv config\` prints a file with all keys, and \`stratakv server --config FILE\` reads one. Flags of the command, such as
-\`--data-dir\`, set single keys and win over the file.
+\`stratakv config\` prints a file with all keys, and \`stratakv server --config FILE\` loads one. Command-line flags, such as
+\`--data-dir\`, override the file.
 
-Write sizes as \`"8MiB"\` and durations as \`"10s"\`. With a wrong value the node does not start, and the error names the key, the value and
-the allowed values. An unknown key in the security section stops the start. For any other unknown key the node logs a warning with the most similar known key. \`/config\` of the status port shows the
-values in use.
+Write sizes as \`"8MiB"\` and durations as \`"10s"\`. An invalid value is a startup error that names the key, the value and the allowed
+values. An unknown key in the security section is also a startup error. For any other unknown key, the node logs a warning that suggests
+the closest known key. \`/config\` on the status port returns the effective values.
 
-These keys can change while the node runs: ${onlineKeys.map((key) => `\`${key}\``).join(', ')}. The change is also written to the
-file, if the node was started with one:
+These keys can be changed online: ${onlineKeys.map((key) => `\`${key}\``).join(', ')}. The change is also written to the
+configuration file, if the node was started with one:
 
 \`\`\`sh
 curl http://127.0.0.1:20180/config -d '{"pessimistic-txn.wait-for-lock-timeout": "2s"}'
 \`\`\`
 
-No key switches faults on, so a file cannot do that by mistake. See [Test with faults](guides/testing.md).
+No key enables fault injection, so a file cannot enable it by mistake. See [Test with fault injection](guides/testing.md).
 `
 
 describe('docs/configuration.md', () => {

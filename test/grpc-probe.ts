@@ -4,7 +4,7 @@ import { type ClientHttp2Session, connect } from 'node:http2'
 export const unimplementedStatus = '12'
 
 /** The result of one call: its status, or `streaming` if the server sent a message and keeps the call open. */
-export interface ProbeAnswer {
+export interface ProbeResult {
   readonly status: string | 'streaming'
   /** The text that came with the status; empty without one. */
   readonly detail: string
@@ -26,7 +26,7 @@ export class GrpcProbe implements Disposable {
    * Sends one message, half-closes, and returns the response. A call that keeps streaming after its first message is
    * cancelled.
    */
-  call(path: string, message: Uint8Array = new Uint8Array(0)): Promise<ProbeAnswer> {
+  call(path: string, message: Uint8Array = new Uint8Array(0)): Promise<ProbeResult> {
     return new Promise((resolve, reject) => {
       const stream = this.#session.request({
         ':method': 'POST',

@@ -10,11 +10,11 @@ const pages = join(root, 'docs', 'implement')
 const read = (...path: string[]) => readFileSync(join(root, ...path), 'utf8')
 
 /** The interfaces in architecture.md that have a compliance suite. The row for `Clock`, `Random` has two of each. */
-const seams = tableRows(read('docs', 'architecture.md'), '## The seams').flatMap(([names, , suites]) => {
+const interfaces = tableRows(read('docs', 'architecture.md'), '## Interfaces').flatMap(([names, , suites]) => {
   const suiteNames = codeIn(suites!)
   return codeIn(names!)
     .map((name, index) => ({ name, suite: suiteNames[index] }))
-    .filter((seam): seam is { name: string; suite: string } => seam.suite !== undefined)
+    .filter((name): name is { name: string; suite: string } => name.suite !== undefined)
 })
 
 function codeIn(cell: string): string[] {
@@ -22,15 +22,15 @@ function codeIn(cell: string): string[] {
 }
 
 /** `KvEngine` has the page kv-engine.md. */
-const pageOf = (seam: string) => `${seam.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '-').toLowerCase()}.md`
+const pageOf = (name: string) => `${name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '-').toLowerCase()}.md`
 
 describe('implement your own', () => {
   it('finds the interfaces', () => {
-    expect(seams.length).toBeGreaterThan(10)
+    expect(interfaces.length).toBeGreaterThan(10)
   })
 
   it('has a page for every interface with a suite, and no other', () => {
-    expect(readdirSync(pages).sort()).toEqual(['README.md', ...seams.map(({ name }) => pageOf(name))].sort())
+    expect(readdirSync(pages).sort()).toEqual(['README.md', ...interfaces.map(({ name }) => pageOf(name))].sort())
   })
 
   const index = read('docs', 'implement', 'README.md')
@@ -47,10 +47,10 @@ describe('implement your own', () => {
     for (const matcher of used) expect(index).toContain(`\`${matcher}\``)
   })
 
-  for (const { name, suite } of seams) {
-    it(`${name}: contract, traps, an example that calls the suite, and where it plugs in`, () => {
+  for (const { name, suite } of interfaces) {
+    it(`${name}: has a contract, common bugs, an example that calls the suite, and usage`, () => {
       const page = read('docs', 'implement', pageOf(name))
-      for (const heading of ['## The contract', '## What the suite catches', '## Prove it', '## Plug it in']) {
+      for (const heading of ['## Contract', '## Bugs that the suite detects', '## Example', '## Usage']) {
         expect(page).toContain(`\n${heading}\n`)
       }
       expect(examplesIn(page).filter((code) => code.includes(`${suite}(`)).length).toBe(1)

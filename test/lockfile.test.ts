@@ -13,7 +13,7 @@ const lock = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')) a
 }
 
 describe('package-lock.json', () => {
-  // `npm install` leaves out what it cannot fetch at the time, and `npm ci` then refuses the file on every machine.
+  // `npm install` leaves out what it cannot fetch at the time, and `npm ci` then rejects the file on every machine.
   it('locks the binary of every platform, not only of the one it was written on', () => {
     const names = new Set(
       Object.keys(lock.packages).map((place) => place.slice(place.lastIndexOf('node_modules/') + 13)),

@@ -1,31 +1,28 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { importCircles, relativeImports } from './import-circles.ts'
+import { importCycles, relativeImports } from './import-cycles.ts'
 import { tableRows } from './markdown-table.ts'
 
 const root = join(import.meta.dirname, '..')
 
 /** The package map is a page: which package may import which (core is implied). A change there is a change of design. */
 const page = readFileSync(join(root, 'docs', 'architecture.md'), 'utf8')
-const mapRows = tableRows(page, '## The map')
-const isPlanned = (row: readonly string[]) => row.length === 3
+const mapRows = tableRows(page, '## Packages')
 const mayImport: Record<string, readonly string[]> = Object.fromEntries(
-  mapRows.filter((row) => !isPlanned(row)).map(([, name, , list]) => [name, list!.split(', ').filter(Boolean)]),
+  mapRows.map(([, name, , list]) => [name, list!.split(', ').filter(Boolean)]),
 )
-/** Planned packages, which contain only a README. */
-const planned = mapRows.filter(isPlanned).map(([, name]) => name!)
 const layerOf = new Map(mapRows.map(([layer, name]) => [name!, Number(layer)]))
 
 /** gRPC services, and packages whose stored format is protobuf. */
 const mayImportProto = [
   'client/src',
   'grpc/src',
-  'pd-scheduler/src/edge',
+  'pd-scheduler/src/service',
   'raft/src/wire',
   'raftstore/src/state-records.ts',
   'raftstore/src/wire',
-  'server/src/edge',
+  'server/src/service',
   'proto',
 ]
 
@@ -77,7 +74,7 @@ const examples = readdirSync(join(root, 'examples'), { withFileTypes: true })
 describe('package map', () => {
   it('has a directory for every package, and a package for every directory', () => {
     const directories = [...readdirSync(join(root, 'packages')), 'wasm'].sort()
-    expect(directories).toEqual([...Object.keys(mayImport), ...planned].sort())
+    expect(directories).toEqual(Object.keys(mayImport).sort())
   })
 
   it('has only downward dependencies', () => {
@@ -87,13 +84,6 @@ describe('package map', () => {
         const isDownward = layerOf.get(lower)! < layerOf.get(name)! || isWithin(lower, name)
         expect(isDownward, `${name} -> ${lower}`).toBe(true)
       }
-    }
-  })
-
-  it('keeps only a README for a planned package', () => {
-    for (const name of planned) {
-      expect(readdirSync(directoryOf(name)), name).toEqual(['README.md'])
-      expect(readFileSync(join(directoryOf(name), 'README.md'), 'utf8'), name).toMatch(/not (written|here) yet/i)
     }
   })
 
@@ -163,13 +153,13 @@ describe('package map', () => {
       .flatMap((directory) => ['src', 'compliance'].map((part) => join(directory, part)))
       .filter((directory) => existsSync(directory))
       .flatMap(sourcesBelow)
-    const circles = importCircles(sources, relativeImports)
-    expect(circles.map((circle) => circle.map((path) => relative(root, path)).join(' -> '))).toEqual([])
+    const cycles = importCycles(sources, relativeImports)
+    expect(cycles.map((cycle) => cycle.map((path) => relative(root, path)).join(' -> '))).toEqual([])
   })
 
   it('detects import cycles', () => {
     const imports: Record<string, string[]> = { a: ['b'], b: ['c', 'd'], c: ['b'], d: [] }
-    expect(importCircles(Object.keys(imports), (path) => imports[path]!)).toEqual([['b', 'c', 'b']])
+    expect(importCycles(Object.keys(imports), (path) => imports[path]!)).toEqual([['b', 'c', 'b']])
   })
 
   it('lets only services and stored formats import protobuf', () => {

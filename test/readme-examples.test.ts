@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { examplesIn, makeExampleDirectory } from './markdown-examples.ts'
@@ -12,6 +12,8 @@ const readmes = execFileSync('git', ['ls-files', '-co', '--exclude-standard', '*
   .split('\n')
   // The pages below docs/implement are test files: implement-pages.test.ts runs them as such.
   .filter((path) => path !== '' && !path.startsWith('docs/implement/'))
+  // Git still lists a deleted file until its removal is staged.
+  .filter((path) => existsSync(join(root, path)))
 
 const directory = makeExampleDirectory(root)
 afterAll(() => rmSync(directory, { recursive: true }))

@@ -9,7 +9,7 @@ const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string
 
 describe('README.md', () => {
   it('names every package that is written, and no other', () => {
-    const written = tableRows(read('docs/architecture.md'), '## The map')
+    const written = tableRows(read('docs/architecture.md'), '## Packages')
       .filter((row) => row.length === 4)
       .map(([, name]) => name!)
     const links = [...read('README.md').matchAll(/^\| \[`([^`]+)`\]\((?:packages\/)?([^)]+)\)/gm)]
@@ -20,8 +20,8 @@ describe('README.md', () => {
 
   for (const page of ['README.md', 'CONTRIBUTING.md', 'docs/guides/getting-started.md']) {
     it(`${page} mentions only commands that exist`, () => {
-      const asked = [...read(page).matchAll(/\bnpm (?:run )?([a-z:-]+)/g)].map(([, name]) => name!)
-      for (const name of asked.filter((each) => each !== 'ci')) expect(Object.keys(scripts), page).toContain(name)
+      const mentioned = [...read(page).matchAll(/\bnpm (?:run )?([a-z:-]+)/g)].map(([, name]) => name!)
+      for (const name of mentioned.filter((each) => each !== 'ci')) expect(Object.keys(scripts), page).toContain(name)
     })
   }
 })

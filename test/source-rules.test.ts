@@ -16,7 +16,7 @@ function codeOf(path: string): string {
 }
 
 interface Rule {
-  readonly says: string
+  readonly title: string
   readonly banned: RegExp
   /** Paths that are exempt from the rule. */
   readonly except: readonly string[]
@@ -24,24 +24,24 @@ interface Rule {
 
 const rules: readonly Rule[] = [
   {
-    says: 'time comes from Clock',
+    title: 'time comes from Clock',
     banned: /\bDate\.now\b|\bnew Date\(\)|\bperformance\.now\b|\bset(Timeout|Interval)\b/,
     except: ['packages/core/src/system-clock.ts'],
   },
   {
-    says: 'randomness comes from Random',
+    title: 'randomness comes from Random',
     banned: /\bMath\.random\b|\bgetRandomValues\b|\brandomBytes\b/,
     except: ['packages/core/src/system-random.ts'],
   },
   {
-    says: 'errors are distinguished by class or code',
+    title: 'errors are distinguished by class or code',
     banned: /\bmessage\.includes\(/,
     // LevelDB reports no errno, and RocksDB not always: a full disk or exceeded quota appears only in the message.
     except: ['packages/level-engine/src/level-errors.ts', 'packages/rocksdb-engine/src/rocksdb-errors.ts'],
   },
-  { says: 'exports are named one by one', banned: /^export \* from/m, except: [] },
+  { title: 'exports are named one by one', banned: /^export \* from/m, except: [] },
   {
-    says: 'these packages also run in browsers',
+    title: 'these packages also run in browsers',
     banned: /from 'node:/,
     except: [
       'dashboard',
@@ -63,7 +63,7 @@ describe('source rules', () => {
   })
 
   for (const rule of rules) {
-    it(rule.says, () => {
+    it(rule.title, () => {
       const broken = sources.filter(
         (path) => !rule.except.some((allowed) => path.startsWith(allowed)) && rule.banned.test(codeOf(path)),
       )

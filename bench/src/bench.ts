@@ -21,7 +21,7 @@ export interface Bench {
   /** One line for the list. */
   readonly summary: string
   /** The benchmark's parts can be run separately, because together they take most of an hour. */
-  readonly isDivisible?: true
+  readonly hasParts?: true
   /** The benchmark can measure another commit in the same run: `--against`. */
   readonly comparesBuilds?: true
   /** Resolves once all measurements are done and everything it started has stopped. */

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { runProgram } from './kv/process.ts'
+import { runCommand } from './kv/process.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -17,9 +17,9 @@ export class Clone implements Disposable {
   /** @param commit any git revision */
   static async of(commit: string): Promise<Clone> {
     const clone = new Clone(mkdtempSync(join(tmpdir(), 'stratakv-clone-')))
-    await runProgram('git', ['clone', '--quiet', root, clone.directory], '.')
-    const id = (await runProgram('git', ['rev-parse', commit], root)).trim()
-    await runProgram('git', ['checkout', '--quiet', id], clone.directory)
+    await runCommand('git', ['clone', '--quiet', root, clone.directory], '.')
+    const id = (await runCommand('git', ['rev-parse', commit], root)).trim()
+    await runCommand('git', ['checkout', '--quiet', id], clone.directory)
     return clone
   }
 
@@ -38,7 +38,7 @@ export class Clone implements Disposable {
 
   /** Runs npm to completion, without the environment variables of a parent npm. */
   npm(...args: readonly string[]): Promise<string> {
-    return runProgram('env', [...withoutNpm(), 'npm', ...args], this.directory)
+    return runCommand('env', [...withoutNpm(), 'npm', ...args], this.directory)
   }
 
   [Symbol.dispose](): void {

@@ -29,7 +29,11 @@ async function main(args: string[]): Promise<number> {
   const bench = benches.find((each) => each.name === name)
   if (bench === undefined || positionals.length > 1) {
     const known = benches.map((each) => each.name).join(', ')
-    console.error(bench ? `one benchmark at a time, got: ${positionals.join(' ')}` : `unknown benchmark ${name}; available: ${known}`)
+    console.error(
+      bench
+        ? `one benchmark at a time, got: ${positionals.join(' ')}`
+        : `unknown benchmark ${name}; available: ${known}`,
+    )
     return 2
   }
   const seed = values.seed === undefined ? defaultSeed : Number(values.seed)
@@ -38,7 +42,7 @@ async function main(args: string[]): Promise<number> {
     return 2
   }
   const words = values.only?.split(',')
-  if (words !== undefined && bench.isDivisible !== true) {
+  if (words !== undefined && bench.hasParts !== true) {
     console.error(`${bench.name} does not support --only: it measures all its cases together`)
     return 2
   }

@@ -1,4 +1,4 @@
-import { below, type Random } from '@stratakv/core'
+import { type Random, randomBelow } from '@stratakv/core'
 
 /** One side of a comparison of small synchronous operations. */
 export interface Contender {
@@ -14,7 +14,7 @@ export interface RoundsOptions {
    * Approximate duration of a trial in milliseconds. Well below the scheduler's time slice, so that most trials are
    * undisturbed.
    */
-  readonly turnMs: number
+  readonly trialMs: number
   /** Randomizes the order. With a fixed order, a noisy neighbor could hit the same contender every round. */
   readonly random: Random
 }
@@ -24,7 +24,7 @@ export interface RoundsOptions {
  * that a noisy neighbor or a CPU frequency change affects all of them, and the median discards the affected trials.
  */
 export function measureInRounds(contenders: readonly Contender[], options: RoundsOptions): Map<string, number> {
-  const counts = contenders.map((contender) => calibrate(contender, options.turnMs))
+  const counts = contenders.map((contender) => calibrate(contender, options.trialMs))
   const samples = contenders.map(() => [] as number[])
   for (let round = 0; round < options.rounds; round++) {
     for (const index of shuffled(contenders.length, options.random)) {
@@ -38,20 +38,20 @@ export function measureInRounds(contenders: readonly Contender[], options: Round
  * Returns the servers in this round's order. The order rotates, because a server may leave work behind, such as dirty
  * pages and compactions, that slows the next one.
  */
-export function inOrderOfRound<T>(servers: readonly T[], round: number): T[] {
+export function rotateForRound<T>(servers: readonly T[], round: number): T[] {
   const first = round % servers.length
   return [...servers.slice(first), ...servers.slice(0, first)]
 }
 
 /** Finds how many operations fill a trial, after running enough of them to trigger the optimizing compiler. */
-function calibrate(contender: Contender, turnMs: number): number {
+function calibrate(contender: Contender, trialMs: number): number {
   const warmupNs = 30e6
   let count = 64
   for (let spentNs = 0; ; ) {
     const elapsedNs = timeNs(contender, count)
     spentNs += elapsedNs
-    if (elapsedNs < turnMs * 1e6) count *= 2
-    else if (spentNs > warmupNs) return Math.max(1, Math.round((count * turnMs * 1e6) / elapsedNs))
+    if (elapsedNs < trialMs * 1e6) count *= 2
+    else if (spentNs > warmupNs) return Math.max(1, Math.round((count * trialMs * 1e6) / elapsedNs))
   }
 }
 
@@ -73,7 +73,7 @@ function median(values: readonly number[]): number {
 function shuffled(count: number, random: Random): number[] {
   const order = Array.from({ length: count }, (_, index) => index)
   for (let last = count - 1; last > 0; last--) {
-    const drawn = below(random, last + 1)
+    const drawn = randomBelow(random, last + 1)
     const moved = order[last]!
     order[last] = order[drawn]!
     order[drawn] = moved

@@ -1,5 +1,5 @@
 import type { Random } from '@stratakv/core'
-import { createCompressor, createKernels, createTwinCompressor, lz4CompressBound } from '@stratakv/wasm'
+import { createCompressor, createKernels, createReferenceCompressor, lz4CompressBound } from '@stratakv/wasm'
 import { compressSync, uncompressSync } from 'lz4-napi'
 import { type Compare, contender, inputCount, randomInputs } from './kernel-contender.ts'
 
@@ -14,7 +14,7 @@ const lengthBytes = 4
 /** LZ4 of JSON-like text, which shrinks to a half or a third, and of random bytes, which do not. */
 export function compareLz4(compare: Compare, random: Random): void {
   const compressor = createCompressor()
-  const twin = createTwinCompressor()
+  const reference = createReferenceCompressor()
 
   for (const [label, length] of [
     ['512B', 512],
@@ -33,20 +33,20 @@ export function compareLz4(compare: Compare, random: Random): void {
         return kernels.arenaStart + index * length
       })
       const target = kernels.arenaStart + inputCount * length
-      const room = Buffer.alloc(lengthBytes + bound)
+      const output = Buffer.alloc(lengthBytes + bound)
       const buffers = inputs.map((input) => Buffer.from(input))
       compare(`lz4-compress/${label}${suffix}`, length, [
         contender('stratakv', buffers, (raw) => {
-          room.writeUInt32LE(raw.length)
-          return Buffer.from(room.subarray(0, compressor.compressInto(raw, room, lengthBytes))).length
+          output.writeUInt32LE(raw.length)
+          return Buffer.from(output.subarray(0, compressor.compressInto(raw, output, lengthBytes))).length
         }),
         contender('stratakv-in-place', sources, (source) => kernels.lz4CompressAt(source, length, target)),
-        contender('reference', buffers, (raw) => twin.compress(raw).length),
+        contender('reference', buffers, (raw) => reference.compress(raw).length),
         contender('lz4-napi', buffers, (raw) => compressSync(raw).length),
       ])
 
       const sized = buffers.map((raw) => compressSync(raw))
-      const places = sized.map((each, index) => {
+      const blocks = sized.map((each, index) => {
         const start = kernels.arenaStart + index * bound
         kernels.view().set(each.subarray(lengthBytes), start)
         return { start, length: each.length - lengthBytes }
@@ -58,11 +58,15 @@ export function compareLz4(compare: Compare, random: Random): void {
           sized,
           (each) => compressor.decompress(each.subarray(lengthBytes), each.readUInt32LE()).length,
         ),
-        contender('stratakv-in-place', places, (block) => {
+        contender('stratakv-in-place', blocks, (block) => {
           kernels.lz4DecompressAt(block.start, block.length, rawAt, length)
           return kernels.view()[rawAt]!
         }),
-        contender('reference', sized, (each) => twin.decompress(each.subarray(lengthBytes), each.readUInt32LE()).length),
+        contender(
+          'reference',
+          sized,
+          (each) => reference.decompress(each.subarray(lengthBytes), each.readUInt32LE()).length,
+        ),
         contender('lz4-napi', sized, (each) => uncompressSync(each).length),
       ])
     }

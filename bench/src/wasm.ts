@@ -4,7 +4,7 @@ import { seededRandom } from '@stratakv/testkit'
 import {
   createChecksum,
   createKernels,
-  createTwinChecksum,
+  createReferenceChecksum,
   encodeBytes,
   encodeBytesInto,
   encodedLength,
@@ -25,21 +25,22 @@ const notes = [
 
 export const wasmBench: Bench = {
   name: 'wasm',
-  summary: 'checksums, key encoding and LZ4: ours against zlib, @node-rs/crc32, lz4-napi and the TypeScript reference implementation',
+  summary:
+    'checksums, key encoding and LZ4: ours against zlib, @node-rs/crc32, lz4-napi and the TypeScript reference implementation',
   async run(context) {
     const random = seededRandom(context.seed)
-    const rounds = { rounds: context.quick ? 11 : 1001, turnMs: 0.5, random: random.fork('turns') }
+    const rounds = { rounds: context.quick ? 11 : 1001, trialMs: 0.5, random: random.fork('turns') }
     context.report.begin({
       inputs: `${inputCount} alternating, hot in cache: random bytes, and for LZ4 also JSON-like text`,
       rounds: rounds.rounds,
-      turnMs: rounds.turnMs,
+      turnMs: rounds.trialMs,
       statistic: 'median of rounds',
     })
     const compare: Compare = (name, inputBytes, contenders) =>
       reportCase(context, name, inputBytes, measureInRounds(contenders, rounds))
 
     const kernels = createKernels()
-    const twin = createTwinChecksum()
+    const reference = createReferenceChecksum()
     const checksum = createChecksum({ kernels, native: findNativeChecksum() })
 
     for (const [label, length] of [
@@ -51,7 +52,7 @@ export const wasmBench: Bench = {
       compare(`crc32/${label}`, length, [
         contender('stratakv', inputs, (data) => checksum.crc32(data)),
         contender('stratakv-kernel', inputs, (data) => kernels.crc32(data)),
-        contender('reference', inputs, (data) => twin.crc32(data)),
+        contender('reference', inputs, (data) => reference.crc32(data)),
         contender('zlib.crc32', inputs, (data) => zlibCrc32(data)),
         contender('@node-rs/crc32', inputs, (data) => nodeRsCrc32(data)),
       ])
@@ -85,7 +86,7 @@ export const wasmBench: Bench = {
         contender('stratakv', inputs, (data) => checksum.crc32c(data)),
         contender('stratakv-kernel', inputs, (data) => kernels.crc32c(data)),
         contender('stratakv-in-place', pointers, (pointer) => kernels.crc32cAt(pointer, length)),
-        contender('reference', inputs, (data) => twin.crc32c(data)),
+        contender('reference', inputs, (data) => reference.crc32c(data)),
         contender('@node-rs/crc32', inputs, (data) => nodeRsCrc32c(data)),
       ])
     }
@@ -93,7 +94,7 @@ export const wasmBench: Bench = {
     const records = randomInputs(64, random)
     compare('crc64/64B', 64, [
       contender('stratakv', records, (data) => Number(checksum.crc64(data) & 0xffn)),
-      contender('reference', records, (data) => Number(twin.crc64(data) & 0xffn)),
+      contender('reference', records, (data) => Number(reference.crc64(data) & 0xffn)),
     ])
 
     const keyBytes = 32

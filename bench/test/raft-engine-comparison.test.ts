@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { tellFigure } from '../src/raft-engine/comparison.ts'
+import { reportComparison } from '../src/raft-engine/comparison.ts'
 import type { Measurement, Ratio, Report } from '../src/report.ts'
 
 function recorded(): { report: Report; measured: Measurement[]; ratios: Ratio[] } {
@@ -27,7 +27,7 @@ describe('a Raft log comparison', () => {
   it('uses the better KV engine and the crate as baselines', () => {
     const { report, ratios } = recorded()
     const goals = { replaced: 2, crate: 0.7 }
-    const missed = tellFigure(report, {
+    const missed = reportComparison(report, {
       case: 'c',
       unit: 'ops/s',
       better: 'higher',
@@ -44,7 +44,13 @@ describe('a Raft log comparison', () => {
   it('respects whether higher or lower is better', () => {
     const { report, ratios } = recorded()
     const goals = { replaced: 0.5 }
-    const missed = tellFigure(report, { case: 'c', unit: 'ms', better: 'lower', goals, values: sides(12, 20, 30, 4) })
+    const missed = reportComparison(report, {
+      case: 'c',
+      unit: 'ms',
+      better: 'lower',
+      goals,
+      values: sides(12, 20, 30, 4),
+    })
     expect(ratios.map(({ against, ratio }) => [against, ratio])).toEqual([
       ['leveldb', 0.6],
       ['raft-engine-rs', 3],
@@ -55,7 +61,7 @@ describe('a Raft log comparison', () => {
   it('reports a missed goal against the crate', () => {
     const goals = { crate: 0.7 }
     const values = sides(60, 1, 1, 100)
-    const missed = tellFigure(recorded().report, { case: 'c', unit: 'ops/s', better: 'higher', goals, values })
+    const missed = reportComparison(recorded().report, { case: 'c', unit: 'ops/s', better: 'higher', goals, values })
     expect(missed).toEqual(['c: 0.60 against raft-engine-rs, at least 0.7 is the goal'])
   })
 })

@@ -57,21 +57,21 @@ describe('report', () => {
 
 describe('rounds', () => {
   it('run every contender equally often, alternating, and return one result for each', () => {
-    const turns: string[] = []
+    const trials: string[] = []
     const contender = (impl: string) => ({
       impl,
       run(count: number) {
-        turns.push(impl)
+        trials.push(impl)
         let sum = 0
         for (let index = 0; index < count; index++) sum += index & 3
         return sum
       },
     })
     const random = seededRandom(1)
-    const medians = measureInRounds([contender('a'), contender('b')], { rounds: 20, turnMs: 0.1, random })
+    const medians = measureInRounds([contender('a'), contender('b')], { rounds: 20, trialMs: 0.1, random })
     expect([...medians.keys()]).toEqual(['a', 'b'])
     const rounds = Array.from({ length: 20 }, (_, round) =>
-      turns
+      trials
         .slice(-40)
         .slice(round * 2, round * 2 + 2)
         .join(''),

@@ -28,13 +28,13 @@ export function regionKey({ version }: ApiSpace, mode: 'raw' | 'txn', keyspaceId
 /** Splits regions, and resolves when each of the keys begins one. */
 export async function splitRegions(pdAddress: string, keys: readonly Uint8Array[]): Promise<void> {
   const hex = keys.map((key) => Buffer.from(key).toString('hex'))
-  const answer = await post(pdAddress, 'v1/regions/split', { split_keys: hex })
-  const { 'processed-percentage': percentage } = answer as { 'processed-percentage': number }
+  const response = await post(pdAddress, 'v1/regions/split', { split_keys: hex })
+  const { 'processed-percentage': percentage } = response as { 'processed-percentage': number }
   if (percentage !== 100) throw new Error(`${percentage}% of ${keys.length} splits were done`)
 }
 
 async function post(pdAddress: string, path: string, body: object): Promise<unknown> {
-  const answer = await fetch(`http://${pdAddress}/pd/api/${path}`, { method: 'POST', body: JSON.stringify(body) })
-  if (!answer.ok) throw new Error(`${path}: ${answer.status} ${await answer.text()}`)
-  return answer.json()
+  const response = await fetch(`http://${pdAddress}/pd/api/${path}`, { method: 'POST', body: JSON.stringify(body) })
+  if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`)
+  return response.json()
 }

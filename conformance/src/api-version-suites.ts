@@ -64,17 +64,17 @@ const inKeyspace: ApiSpace = { version: 'v2', keyspace }
 const inDefault: ApiSpace = { version: 'v2' }
 
 /** Three applications in one cluster; none sees the keys of the others. */
-const neighbours: Suite = {
-  name: 'neighbours',
+const neighbors: Suite = {
+  name: 'neighbors',
   languages: ['go'],
   run: ({ programs, tally }) =>
     onFreshNode(
       tally,
-      'neighbours',
+      'neighbors',
       async ({ pdAddress }) => {
         await createKeyspace(pdAddress, keyspace)
-        const args = ['neighbours', '--pd', pdAddress, '--api', 'v2', '--keyspace', keyspace]
-        await runChecks(tally, 'neighbours', programs.get('clientsHead'), args)
+        const args = ['neighbors', '--pd', pdAddress, '--api', 'v2', '--keyspace', keyspace]
+        await runChecks(tally, 'neighbors', programs.get('clientsHead'), args)
       },
       { config: serverConfig(inDefault) },
     ),
@@ -148,5 +148,5 @@ export const apiVersionSuites: readonly Suite[] = [
     spaceArgs: ['--api', 'v2'],
     slow: 'raw-head-v2-keyspace sends the same requests',
   }),
-  neighbours,
+  neighbors,
 ]

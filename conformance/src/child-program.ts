@@ -4,7 +4,7 @@ import type { Readable } from 'node:stream'
 import { type Clock, systemClock } from '@stratakv/core'
 
 /** How a process exited. */
-export interface ProgramEnd {
+export interface ExitStatus {
   /** Null when a signal ended it. */
   readonly code: number | null
   readonly signal: NodeJS.Signals | null
@@ -17,7 +17,7 @@ export interface ProgramOptions {
   /** Called with each line of standard output and standard error. */
   readonly onLine?: (line: string) => void
   /** If true, the process has a standard input, which `writeLine` writes to. Default: false. */
-  readonly takesLines?: boolean
+  readonly hasStdin?: boolean
 }
 
 /** A process could not be started, or exited abnormally. */
@@ -43,7 +43,7 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
 /** One child process, always signaled by PID and never by name. */
 export class ChildProgram {
   readonly command: string
-  readonly ended: Promise<ProgramEnd>
+  readonly ended: Promise<ExitStatus>
   private readonly child: ChildProcess
 
   constructor(command: string, args: readonly string[], options: ProgramOptions = {}) {
@@ -51,14 +51,14 @@ export class ChildProgram {
     const child = spawn(command, args, {
       ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
       env: { ...process.env, ...options.env },
-      stdio: [options.takesLines ? 'pipe' : 'ignore', 'pipe', 'pipe'],
+      stdio: [options.hasStdin ? 'pipe' : 'ignore', 'pipe', 'pipe'],
     })
     // A line written to a process that has just exited is lost. `ended` reports the exit.
     child.stdin?.on('error', () => {})
     this.child = child
     running.add(child)
     const drained = [child.stdout, child.stderr].map((stream) => drain(stream, options.onLine))
-    this.ended = new Promise<ProgramEnd>((resolve, reject) => {
+    this.ended = new Promise<ExitStatus>((resolve, reject) => {
       child.once('error', (cause) => {
         running.delete(child)
         reject(new ProgramFailedError(command, cause.message, { cause }))
@@ -78,7 +78,7 @@ export class ChildProgram {
   }
 
   /** Writes a line to the standard input of a process started with `hasStdin`. */
-  tell(line: string): void {
+  writeLine(line: string): void {
     this.child.stdin?.write(`${line}\n`)
   }
 
@@ -88,9 +88,9 @@ export class ChildProgram {
   }
 
   /** Sends `signal`, then SIGKILL if the process has not exited after `graceMs`. */
-  async stop(signal: NodeJS.Signals, patienceMs: number, clock: Clock = systemClock()): Promise<ProgramEnd> {
+  async stop(signal: NodeJS.Signals, graceMs: number, clock: Clock = systemClock()): Promise<ExitStatus> {
     this.signal(signal)
-    const lost = clock.after(patienceMs, () => this.signal('SIGKILL'))
+    const lost = clock.after(graceMs, () => this.signal('SIGKILL'))
     try {
       return await this.ended
     } finally {
@@ -105,7 +105,7 @@ export async function runProgram(
   args: readonly string[],
   timeoutMs: number,
   options: ProgramOptions = {},
-): Promise<ProgramEnd & { readonly lines: readonly string[]; readonly timedOut: boolean }> {
+): Promise<ExitStatus & { readonly lines: readonly string[]; readonly timedOut: boolean }> {
   const lines: string[] = []
   let timedOut = false
   const program = new ChildProgram(command, args, {

@@ -30,7 +30,7 @@ export type BuiltPrograms = Partial<Readonly<Record<ProgramName, ClientProgram>>
 export interface Toolchain {
   readonly language: Language
   /** Shown when the toolchain is missing: what to install, and why. */
-  readonly advice: string
+  readonly installHint: string
   find(): Promise<{ readonly version: string } | { readonly missing: string }>
   /** Builds into `.bin/` of the directory. Throws ProgramFailedError with the compiler's last lines. */
   build(conformanceDir: string): Promise<BuiltPrograms>

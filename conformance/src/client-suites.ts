@@ -10,7 +10,7 @@ export interface SuiteContext {
   /** Run the long version instead of the few minutes used in CI. */
   readonly long: boolean
   /** False with `--fast`, which CI runs alongside other work. Latencies are then printed but not checked. */
-  readonly judgesTimes: boolean
+  readonly checksLatency: boolean
   /** For randomized suites: the seed of a failure to reproduce. */
   readonly seed?: number
   /** Number of keys, for suites that support it. Each has its own default. */
@@ -85,9 +85,9 @@ function clientSuite(
   program: ProgramName,
   command: string,
   {
-    furtherArgs = () => [],
+    extraArgs = () => [],
     slow,
-  }: { readonly furtherArgs?: (programs: ClientPrograms) => readonly string[]; readonly slow?: string } = {},
+  }: { readonly extraArgs?: (programs: ClientPrograms) => readonly string[]; readonly slow?: string } = {},
 ): Suite {
   return {
     name,
@@ -95,7 +95,7 @@ function clientSuite(
     ...(slow !== undefined && { slow }),
     run: ({ programs, tally }) =>
       onFreshNode(tally, name, (node) =>
-        runChecks(tally, name, programs.get(program), [command, '--pd', node.pdAddress, ...furtherArgs(programs)]),
+        runChecks(tally, name, programs.get(program), [command, '--pd', node.pdAddress, ...extraArgs(programs)]),
       ),
   }
 }
@@ -150,7 +150,7 @@ export const clientSuites: readonly Suite[] = [
   clientSuite('pessimistic-head', 'go', 'clientsHead', 'pessimistic'),
   // One process on each revision: they must also agree with one another.
   clientSuite('counters', 'go', 'clientsHead', 'counters', {
-    furtherArgs: (programs) => ['--other-worker', programs.get('clients2022').command, '--seconds', '2'],
+    extraArgs: (programs) => ['--other-worker', programs.get('clients2022').command, '--seconds', '2'],
   }),
   clientSuite('raw-rust', 'rust', 'rust', 'raw'),
   clientSuite('txn-rust', 'rust', 'rust', 'txn'),

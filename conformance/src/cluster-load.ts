@@ -16,7 +16,7 @@ const maxWriterStopMs = 60_000
 
 /** What a load needs of a cluster. */
 export interface LoadedCluster {
-  /** Address of a placement driver, for clients. */
+  /** Address of PD, for clients. */
   readonly pdAddress: string
   /** Removed by `remove`. The writer's journal is there, too. */
   readonly directory: string
@@ -46,13 +46,13 @@ export interface LoadOptions {
 export function underClusterLoad(
   context: SuiteContext,
   { config = '', ...options }: LoadOptions & { readonly config?: string },
-  disturb: (load: ClusterLoad) => Promise<void>,
+  injectFaults: (load: ClusterLoad) => Promise<void>,
 ): Promise<void> {
   return underLoad(
     context,
     options,
     () => StrataCluster.start({ storeCount: 3, config: quickElections + config }),
-    disturb,
+    injectFaults,
   )
 }
 
@@ -64,7 +64,7 @@ export async function underLoad<Cluster extends LoadedCluster>(
   { programs, tally }: SuiteContext,
   { name, api }: LoadOptions,
   start: () => Promise<Cluster>,
-  disturb: (load: ClusterLoad<Cluster>) => Promise<void>,
+  injectFaults: (load: ClusterLoad<Cluster>) => Promise<void>,
 ): Promise<void> {
   const clock = systemClock()
   let cluster: Cluster | undefined
@@ -80,7 +80,7 @@ export async function underLoad<Cluster extends LoadedCluster>(
       await firstAcknowledgement(journal, clock)
       const gaps = new ServiceGaps(journal, clock)
       try {
-        await disturb({ cluster, gaps, clock })
+        await injectFaults({ cluster, gaps, clock })
       } finally {
         await gaps.stop()
       }

@@ -1,5 +1,5 @@
 import { createServer } from 'node:net'
-import { below, type Random, systemRandom } from '@stratakv/core'
+import { type Random, randomBelow, systemRandom } from '@stratakv/core'
 
 /**
  * Below the ephemeral port range, so that a killed server finds its port free again even though its clients keep
@@ -13,7 +13,7 @@ const maxAttempts = 200
 export async function freePorts(count: number, random: Random = systemRandom()): Promise<number[]> {
   const ports = new Set<number>()
   for (let attempt = 0; attempt < maxAttempts && ports.size < count; attempt++) {
-    const port = minPort + below(random, maxPort - minPort)
+    const port = minPort + randomBelow(random, maxPort - minPort)
     if (await isFree(port)) ports.add(port)
   }
   if (ports.size < count) throw new Error(`cannot find ${count} free ports in ${minPort}..${maxPort}`)

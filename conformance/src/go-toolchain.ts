@@ -26,7 +26,7 @@ export async function buildGo(moduleDir: string, packagePath: string, program: s
 /** The Go build cache makes every build but the first a matter of seconds. */
 export const goToolchain: Toolchain = {
   language: 'go',
-  advice: 'install Go 1.26 to run client-go, go-ycsb, and the checks of what other clients wrote through kills',
+  installHint: 'install Go 1.26 to run client-go, go-ycsb, and the checks of what other clients wrote through kills',
   find: findGo,
   async build(conformanceDir) {
     const build = async (module: string, packagePath: string, name: string): Promise<ClientProgram> => {

@@ -4,10 +4,10 @@
  * languages.
  */
 export { regionKey, splitRegions } from './api-space.ts'
-export { ChildProgram, type ProgramEnd, ProgramFailedError, type ProgramOptions, runProgram } from './child-program.ts'
+export { ChildProgram, type ExitStatus, ProgramFailedError, type ProgramOptions, runProgram } from './child-program.ts'
 export { freePorts } from './free-ports.ts'
 export { buildGo, findGo } from './go-toolchain.ts'
-export { type Data, dataBytes, encodeEntry, maxEntryHeadBytes, splitmix32, writeEntry } from './raft-engine/data.ts'
+export { type Data, dataBytes, encodeEntry, maxEntryHeaderBytes, splitmix32, writeEntry } from './raft-engine/data.ts'
 export { raftEngineToolchain } from './raft-engine-toolchain.ts'
 export { StrataCluster, type StrataClusterOptions } from './strata-cluster.ts'
 export { StrataNode, type StrataNodeOptions } from './strata-node.ts'

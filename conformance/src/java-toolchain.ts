@@ -9,7 +9,7 @@ const maxBuildMs = 15 * 60_000
 /** pom.xml pins the client and the plugins; classes stay in `.bin/java-suite`, what is fetched in Maven's own repository. */
 export const javaToolchain: Toolchain = {
   language: 'java',
-  advice: 'install a JDK of Java 17 or newer and Maven to run client-java',
+  installHint: 'install a JDK of Java 17 or newer and Maven to run client-java',
   async find() {
     try {
       // A runtime without a compiler is no help, so check both.

@@ -1,6 +1,6 @@
 import { readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { below, type Clock, sleep, systemClock, systemRandom } from '@stratakv/core'
+import { type Clock, randomBelow, sleep, systemClock, systemRandom } from '@stratakv/core'
 import { ChildProgram } from './child-program.ts'
 import type { Language, ProgramName } from './client-programs.ts'
 import { onFreshNode, runChecks, type Suite } from './client-suites.ts'
@@ -14,7 +14,7 @@ import type { Api } from './ycsb.ts'
 const minAcknowledged = 300
 /** A client that has lost its store backs off for seconds, not for minutes. */
 const maxProgressMs = 90_000
-const pollMs = 50
+const pollIntervalMs = 50
 const maxWriterStopMs = 60_000
 
 interface KillSuiteOptions {
@@ -55,7 +55,8 @@ function killSuite({ name, api, language, writer: writerName, slow, ...options }
           await waitForGrowth(journal, minAcknowledged, writer)
         } finally {
           const end = await writer.stop('SIGTERM', maxWriterStopMs)
-          if (end.code !== 0) tally.fail(`${name}/writer`, `exited with ${end.signal ?? end.code}: ${lines.join(' | ')}`)
+          if (end.code !== 0)
+            tally.fail(`${name}/writer`, `exited with ${end.signal ?? end.code}: ${lines.join(' | ')}`)
         }
         // The last kill hits a node that has had no idle time to flush.
         await node.kill()
@@ -68,7 +69,7 @@ function killSuite({ name, api, language, writer: writerName, slow, ...options }
 
 async function killOnce(node: StrataNode, writer: ChildProgram, journal: string, clock = systemClock()): Promise<void> {
   await waitForGrowth(journal, minAcknowledged, writer, clock)
-  await sleep(clock, below(systemRandom(), 1000))
+  await sleep(clock, randomBelow(systemRandom(), 1000))
   await node.kill()
   await node.restart()
 }
@@ -88,8 +89,9 @@ async function waitForGrowth(
   })
   while ((await lineCount(journal)) < goal) {
     if (hasEnded) throw new Error('the writer exited early')
-    if (clock.now() > deadline) throw new Error(`fewer than ${lines} writes acknowledged within ${maxProgressMs / 1000} s`)
-    await sleep(clock, pollMs)
+    if (clock.now() > deadline)
+      throw new Error(`fewer than ${lines} writes acknowledged within ${maxProgressMs / 1000} s`)
+    await sleep(clock, pollIntervalMs)
   }
 }
 

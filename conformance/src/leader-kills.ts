@@ -20,7 +20,7 @@ function leaderKillSuite(api: Api): Suite {
     slow: 'a minute of kills',
     run: (context) =>
       underClusterLoad(context, { name, api }, async ({ cluster, gaps, clock }) => {
-        const { tally, long, judgesTimes } = context
+        const { tally, long, checksLatency } = context
         const killCount = long ? 20 : 4
         for (let kill = 1; kill <= killCount; kill++) {
           const leader = await cluster.leader()
@@ -31,7 +31,7 @@ function leaderKillSuite(api: Api): Suite {
         }
         const gapMs = gaps.takeLongestMs()
         const text = `${killCount} kills, longest gap ${gapMs} ms of ${maxGapMs}`
-        if (!judgesTimes || gapMs <= maxGapMs) tally.pass(`${name}/service`, text)
+        if (!checksLatency || gapMs <= maxGapMs) tally.pass(`${name}/service`, text)
         else tally.fail(`${name}/service`, text)
       }),
   }

@@ -8,12 +8,12 @@ import type { LoadedCluster } from './cluster-load.ts'
 import { freePorts } from './free-ports.ts'
 import { poll } from './poll.ts'
 import { maxStartMs } from './ready-program.ts'
-import { ClusterProcess, type RegionAnswer, voterCount } from './strata-cluster.ts'
+import { ClusterProcess, type PdRegion, voterCount } from './strata-cluster.ts'
 
 const maxRequestMs = 5000
 const machineCount = 3
 
-/** One machine: a single `stratakv server --join`, with a store and a member of the placement driver. */
+/** One machine: a single `stratakv server --join`, with a store and a member of PD. */
 export interface Machine {
   readonly process: ClusterProcess
   readonly pdAddress: string
@@ -23,7 +23,7 @@ export interface Machine {
 /** A self-contained cluster of three machines, each started with one command as an operator would. */
 export class MachineCluster implements LoadedCluster {
   readonly directory: string
-  /** The placement driver of the first machine. Clients learn the others from it. */
+  /** PD of the first machine. Clients learn the others from it. */
   readonly pdAddress: string
   readonly machines: readonly Machine[]
   readonly #clock: Clock
@@ -99,18 +99,18 @@ export class MachineCluster implements LoadedCluster {
     await rm(this.directory, { recursive: true, force: true })
   }
 
-  async regions(machine?: Machine): Promise<readonly RegionAnswer[]> {
-    const { regions } = (await this.request('regions', machine)) as { readonly regions: readonly RegionAnswer[] | null }
+  async regions(machine?: Machine): Promise<readonly PdRegion[]> {
+    const { regions } = (await this.request('regions', machine)) as { readonly regions: readonly PdRegion[] | null }
     return regions ?? []
   }
 
   /** Calls PD's HTTP API on a machine: a GET, or a POST of `body`. */
   async request(path: string, machine: Machine = this.machines[0]!, body?: object): Promise<unknown> {
-    const answer = await fetch(`http://${machine.pdAddress}/pd/api/v1/${path}`, {
+    const response = await fetch(`http://${machine.pdAddress}/pd/api/v1/${path}`, {
       signal: AbortSignal.timeout(maxRequestMs),
       ...(body && { method: 'POST', body: JSON.stringify(body) }),
     })
-    if (!answer.ok) throw new Error(`${path}: ${answer.status} ${await answer.text()}`)
-    return answer.json()
+    if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`)
+    return response.json()
   }
 }

@@ -2,7 +2,7 @@ import { sleep } from '@stratakv/core'
 import type { Suite } from './client-suites.ts'
 import { type ClusterLoad, quickElections, underLoad } from './cluster-load.ts'
 import { MachineCluster } from './machine-cluster.ts'
-import { TimestampWatch } from './timestamp-watch.ts'
+import { TimestampChecker } from './timestamp-checker.ts'
 import type { Api } from './ycsb.ts'
 
 const killEveryMs = 15_000
@@ -27,8 +27,8 @@ function machineKillSuite(api: Api): Suite {
         { name, api },
         () => MachineCluster.start(quickElections),
         async (load) => {
-          const { tally, long, judgesTimes } = context
-          const watch = new TimestampWatch([load.cluster.pdAddress], load.clock)
+          const { tally, long, checksLatency } = context
+          const watch = new TimestampChecker([load.cluster.pdAddress], load.clock)
           const rounds = long
             ? { leaderCount: 20, machines: load.cluster.machines, everyMs: killEveryMs }
             : { leaderCount: 2, machines: [], everyMs: killEveryMs / 2 }
@@ -44,7 +44,7 @@ function machineKillSuite(api: Api): Suite {
           const writesGapMs = load.gaps.takeLongestMs()
           const text = `${killCount} kills, longest gap ${writesGapMs} ms for writes, ${watch.longestGapMs} ms for timestamps, of ${maxGapMs}`
           const isInTime = Math.max(writesGapMs, watch.longestGapMs) <= maxGapMs
-          if (!judgesTimes || isInTime) tally.pass(`${name}/service`, text)
+          if (!checksLatency || isInTime) tally.pass(`${name}/service`, text)
           else tally.fail(`${name}/service`, text)
           const [first] = watch.faults
           if (first === undefined) tally.pass(`${name}/timestamps`, `${watch.count}, all unique and monotonic`)

@@ -10,7 +10,7 @@ import { javaToolchain } from './java-toolchain.ts'
 import { killSuites } from './kill-loop.ts'
 import { leaderKillSuites } from './leader-kills.ts'
 import { machineKillSuites } from './machine-kills.ts'
-import { onlineMoveSuites } from './online-move.ts'
+import { onlineMigrationSuites } from './online-migration.ts'
 import { pessimisticClusterSuites } from './pessimistic-clusters.ts'
 import { plannedRestartSuites } from './planned-restarts.ts'
 import { raftEngineSuites } from './raft-engine/suite.ts'
@@ -32,7 +32,7 @@ const suites: readonly Suite[] = [
   ...machineKillSuites,
   ...rollingRestartSuites,
   ...plannedRestartSuites,
-  ...onlineMoveSuites,
+  ...onlineMigrationSuites,
   ...raftEngineSuites,
 ]
 
@@ -43,14 +43,14 @@ const toolchains: readonly Toolchain[] = [goToolchain, rustToolchain, javaToolch
  * Number of suites that run at the same time with `--fast`. Clients wait for timeouts, locks and restarts most of the
  * time. Without `--fast` suites run one after another, because they check latencies.
  */
-const fastAtATime = 2
+const fastConcurrency = 2
 
 const usage = `npm run test:clients -- [--fast | --long] [--only NAME]... [--seed N] [--records N]
   --fast   what test:all runs: without kills under the load of the Rust and Java clients
            (by default: those too, once each), two suites at a time, and without latency checks
   --long   100,000 records, a transactional run of more than 150 s, ten kills and ten rounds of restarts
   --seed   random seed of the raft-engine suite; a failure prints it
-  --records  keys of online-move-commit and online-move-rollback, by default 10,000, or 1,000,000 with --long
+  --records  keys of online-migration-commit and online-migration-rollback, by default 10,000, or 1,000,000 with --long
   --only   ${suites.map((suite) => suite.name).join(', ')}`
 
 async function main(args: string[]): Promise<number> {
@@ -93,14 +93,14 @@ async function main(args: string[]): Promise<number> {
         programs: built.programs,
         tally,
         long: values.long === true,
-        judgesTimes: values.fast !== true,
+        checksLatency: values.fast !== true,
         ...(seed === undefined ? {} : { seed }),
         ...(recordCount === undefined ? {} : { recordCount }),
       })
       console.log(`     ${suite.name}: ${((clock.now() - startedAt) / 1000).toFixed(1)} s`)
     }
   }
-  await Promise.all(Array.from({ length: values.fast ? fastAtATime : 1 }, runNext))
+  await Promise.all(Array.from({ length: values.fast ? fastConcurrency : 1 }, runNext))
   if (values.fast && only.length === 0) {
     for (const { name, slow } of suites) if (slow !== undefined) console.log(`     ${name}: not in --fast: ${slow}`)
   }
@@ -133,10 +133,10 @@ async function buildPrograms(
 ): Promise<{ readonly programs: ClientPrograms; readonly languages: ReadonlySet<Language> }> {
   const languages = new Set<Language>()
   let built: BuiltPrograms = {}
-  for (const { language, advice, find, build } of toolchains.filter(({ language }) => needed.has(language))) {
+  for (const { language, installHint, find, build } of toolchains.filter(({ language }) => needed.has(language))) {
     const found = await find()
     if ('missing' in found) {
-      tally[process.env.CI ? 'fail' : 'skip'](language, `${found.missing}; ${advice}`)
+      tally[process.env.CI ? 'fail' : 'skip'](language, `${found.missing}; ${installHint}`)
       continue
     }
     console.log(`building the clients with ${found.version}`)

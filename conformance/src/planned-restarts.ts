@@ -28,7 +28,7 @@ function plannedRestartSuite(api: Api): Suite {
     ...(api === 'raw' && { slow: 'planned-restart-txn does the same with transactions' }),
     run: (context) =>
       underClusterLoad(context, { name, api, config: smallRegions }, async ({ cluster, gaps, clock }) => {
-        const { tally, long, judgesTimes } = context
+        const { tally, long, checksLatency } = context
         const drain = async (address: string, how: '--wait' | '--until-back') => {
           const startedAt = clock.now()
           const args = [commandPath(), 'drain', address, '--pd', cluster.pdAddress, how]
@@ -49,7 +49,7 @@ function plannedRestartSuite(api: Api): Suite {
             const text = `drained in ${drainMs} ms, back after ${backMs} ms, longest gaps ${drainGapMs} and ${restartGapMs} ms`
             const isInTime = Math.max(drainGapMs, restartGapMs) <= maxGapMs
             const check = `${name}/round-${round}-${store.name.replace(' ', '-')}`
-            if (end === '0' && (!judgesTimes || isInTime)) tally.pass(check, text)
+            if (end === '0' && (!checksLatency || isInTime)) tally.pass(check, text)
             else tally.fail(check, `${text}; the store exited with ${end}`)
           }
         }

@@ -43,7 +43,7 @@ export async function startReady(
     },
   })
   options.onSpawn?.(program)
-  const late = clock.after(maxStartMs, () => program.signal('SIGKILL'))
+  const timeout = clock.after(maxStartMs, () => program.signal('SIGKILL'))
   const ended = program.ended.then((end) => {
     throw new ProgramFailedError(name, `exited (${end.signal ?? end.code}) before it was ready\n${log.text}`)
   })
@@ -52,7 +52,7 @@ export async function startReady(
     return program
   } finally {
     ended.catch(() => {})
-    late.cancel()
+    timeout.cancel()
   }
 }
 

@@ -20,22 +20,22 @@ function rollingRestartSuite(api: Api): Suite {
     ...(api === 'raw' && { slow: 'rolling-restart-txn does the same with transactions' }),
     run: (context) =>
       underClusterLoad(context, { name, api }, async ({ cluster, gaps, clock }) => {
-        const { tally, long, judgesTimes } = context
+        const { tally, long, checksLatency } = context
         const roundCount = long ? 10 : 2
         for (let round = 1; round <= roundCount; round++) {
           const endMs: number[] = []
           const unclean: string[] = []
           for (const store of cluster.stores) {
-            const askedAt = clock.now()
+            const signaledAt = clock.now()
             const end = await store.end('SIGTERM')
-            endMs.push(Math.round(clock.now() - askedAt))
+            endMs.push(Math.round(clock.now() - signaledAt))
             if (end !== '0') unclean.push(`${store.name} exited with ${end}`)
             await cluster.restart(store)
           }
           const gapMs = gaps.takeLongestMs()
           const text = `stopped in ${endMs.join(', ')} ms, longest gap ${gapMs} ms`
           const isInTime = Math.max(...endMs) <= maxEndMs && gapMs <= maxGapMs
-          if (unclean.length === 0 && (!judgesTimes || isInTime)) tally.pass(`${name}/round-${round}`, text)
+          if (unclean.length === 0 && (!checksLatency || isInTime)) tally.pass(`${name}/round-${round}`, text)
           else tally.fail(`${name}/round-${round}`, [text, ...unclean].join('; '))
         }
       }),

@@ -5,7 +5,7 @@ import type { Toolchain } from './client-programs.ts'
 /** The Rust client. */
 export const rustToolchain: Toolchain = {
   language: 'rust',
-  advice: 'install Rust 1.85 or newer to run client-rust',
+  installHint: 'install Rust 1.85 or newer to run client-rust',
   async find() {
     try {
       const { code, lines } = await runProgram('cargo', ['--version'], 60_000)

@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises'
 import { type Clock, sleep } from '@stratakv/core'
 
-const pollMs = 20
+const pollIntervalMs = 20
 
 /** Watches a journal of acknowledgements, and measures for how long it does not grow. */
 export class ServiceGaps {
@@ -32,7 +32,7 @@ export class ServiceGaps {
   async #watch(): Promise<void> {
     let [size, grewAt] = [await sizeOf(this.#journal), this.#clock.now()]
     while (!this.#isOver) {
-      await sleep(this.#clock, pollMs)
+      await sleep(this.#clock, pollIntervalMs)
       const now = this.#clock.now()
       this.#longestMs = Math.max(this.#longestMs, now - grewAt)
       const next = await sizeOf(this.#journal)
@@ -44,7 +44,7 @@ export class ServiceGaps {
 
 /** Resolves when the first acknowledgement is there. */
 export async function firstAcknowledgement(journal: string, clock: Clock): Promise<void> {
-  while ((await sizeOf(journal)) === 0) await sleep(clock, pollMs)
+  while ((await sizeOf(journal)) === 0) await sleep(clock, pollIntervalMs)
 }
 
 async function sizeOf(path: string): Promise<number> {

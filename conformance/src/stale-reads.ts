@@ -8,7 +8,7 @@ const config = `report-min-resolved-ts-interval = "100ms"
 [resolved-ts]
 advance-ts-interval = "100ms"
 `
-const pollMs = 100
+const pollIntervalMs = 100
 const maxWaitMs = 30_000
 
 interface ClusterResolvedTs {
@@ -24,14 +24,14 @@ async function checkClusterResolvedTs({ pdAddress }: StrataCluster, tally: Tally
   const end = clock.now() + maxWaitMs
   let first = 0
   while (clock.now() < end) {
-    const answer = await fetch(`http://${pdAddress}/pd/api/v1/min-resolved-ts`)
-    const { is_real_time: isKnown, min_resolved_ts: resolvedTs } = (await answer.json()) as ClusterResolvedTs
+    const response = await fetch(`http://${pdAddress}/pd/api/v1/min-resolved-ts`)
+    const { is_real_time: isKnown, min_resolved_ts: resolvedTs } = (await response.json()) as ClusterResolvedTs
     if (first > 0 && resolvedTs > first) {
       tally.pass(name)
       return
     }
     if (isKnown && first === 0) first = resolvedTs
-    await sleep(clock, pollMs)
+    await sleep(clock, pollIntervalMs)
   }
   tally.fail(name, `stuck at ${first} for ${maxWaitMs / 1000} s`)
 }

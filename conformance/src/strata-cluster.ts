@@ -6,7 +6,7 @@ import { type ChildProgram, ProgramFailedError, type ProgramOptions } from './ch
 import { freePorts } from './free-ports.ts'
 import { commandPath, LastLines, maxStartMs, maxStopMs, startReady } from './ready-program.ts'
 
-const pollMs = 50
+const pollIntervalMs = 50
 
 export interface ClusterProcessOptions extends ProgramOptions {
   /** Arguments for Node itself. */
@@ -58,7 +58,7 @@ export class ClusterProcess {
 }
 
 /** A region in a response of PD's HTTP API. */
-export interface RegionAnswer {
+export interface PdRegion {
   readonly id: number
   /** Upper-case hex; empty is unbounded. */
   readonly start_key: string
@@ -111,8 +111,9 @@ export class StrataCluster {
       for (const store of cluster.stores) await store.start(clock)
       const deadline = clock.now() + maxStartMs
       while (voterCount(await cluster.#firstRegion()) < options.storeCount) {
-        if (clock.now() > deadline) throw new Error(`fewer than ${options.storeCount} replicas after ${maxStartMs / 1000} s`)
-        await sleep(clock, pollMs)
+        if (clock.now() > deadline)
+          throw new Error(`fewer than ${options.storeCount} replicas after ${maxStartMs / 1000} s`)
+        await sleep(clock, pollIntervalMs)
       }
       return cluster
     } catch (error) {
@@ -124,7 +125,7 @@ export class StrataCluster {
   /** Which of `stores` leads the first region, as last reported to PD. */
   async leader(): Promise<ClusterProcess> {
     const { leader } = await this.#firstRegion()
-    const { store } = (await this.#ask(`store/${leader.store_id}`)) as { store: { address: string } }
+    const { store } = (await this.#request(`store/${leader.store_id}`)) as { store: { address: string } }
     const at = this.#storeAddresses.indexOf(store.address)
     if (at < 0) throw new Error(`store ${leader.store_id} at ${store.address} is not part of this cluster`)
     return this.stores[at]!
@@ -153,20 +154,20 @@ export class StrataCluster {
     await rm(this.directory, { recursive: true, force: true })
   }
 
-  async #firstRegion(): Promise<RegionAnswer> {
-    const { regions } = (await this.#ask('regions')) as { regions: readonly RegionAnswer[] }
+  async #firstRegion(): Promise<PdRegion> {
+    const { regions } = (await this.#request('regions')) as { regions: readonly PdRegion[] }
     return regions[0]!
   }
 
-  async #ask(path: string): Promise<unknown> {
-    const answer = await fetch(`http://${this.pdAddress}/pd/api/v1/${path}`)
-    if (!answer.ok) throw new Error(`${path}: ${answer.status} ${await answer.text()}`)
-    return answer.json()
+  async #request(path: string): Promise<unknown> {
+    const response = await fetch(`http://${this.pdAddress}/pd/api/v1/${path}`)
+    if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`)
+    return response.json()
   }
 }
 
 /** Counts only voters that have caught up. Until then, losing one can mean losing the majority. */
-export function voterCount({ peers, pending_peers = [] }: RegionAnswer): number {
+export function voterCount({ peers, pending_peers = [] }: PdRegion): number {
   return peers.filter(({ role_name }) => role_name === 'Voter').length - pending_peers.length
 }
 

@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Clock, systemClock } from '@stratakv/core'
-import { type ChildProgram, type ProgramEnd, ProgramFailedError } from './child-program.ts'
+import { type ChildProgram, type ExitStatus, ProgramFailedError } from './child-program.ts'
 import { freePorts } from './free-ports.ts'
 import { commandPath, LastLines, maxStopMs, startReady } from './ready-program.ts'
 
@@ -21,7 +21,7 @@ export interface StrataNodeOptions {
 
 /** A StrataKV node as users run it: the built command, a process of its own, a data directory and ports that it keeps over restarts. */
 export class StrataNode {
-  /** The placement driver, which is the address that clients are given. */
+  /** PD, which is the address that clients are given. */
   readonly pdAddress: string
   readonly storeAddress: string
   readonly statusAddress: string
@@ -71,7 +71,7 @@ export class StrataNode {
   }
 
   /** Kills the process with SIGKILL, so nothing is flushed. */
-  async kill(): Promise<ProgramEnd> {
+  async kill(): Promise<ExitStatus> {
     return this.process!.stop('SIGKILL', maxStopMs)
   }
 

@@ -9,9 +9,9 @@ export class Tally {
     this.print = print
   }
 
-  pass(check: string, figures = ''): void {
+  pass(check: string, details = ''): void {
     this.passed++
-    this.print(`pass ${check}${figures && `: ${figures}`}`)
+    this.print(`pass ${check}${details && `: ${details}`}`)
   }
 
   fail(check: string, reason: string): void {

@@ -1,7 +1,7 @@
 import { StrataError } from '@stratakv/core'
 
 /** A decoder allocated far more memory than its input justifies: it trusted a length field before checking it. */
-export class AllocationError extends StrataError {
+class AllocationError extends StrataError {
   readonly code = 'FUZZ_ALLOCATION'
   readonly elementCount: number
   readonly maxElementCount: number

@@ -10,7 +10,7 @@ export interface WorkerTask {
   readonly shared: SharedArrayBuffer
 }
 
-export type WorkerAnswer =
+export type WorkerResult =
   | { readonly kind: 'done'; readonly report: FuzzReport }
   | { readonly kind: 'finding'; readonly input: Uint8Array; readonly message: string; readonly stack: string }
 
@@ -26,7 +26,7 @@ export function runTarget(
   clock: Clock,
   task: Omit<WorkerTask, 'shared'>,
   onProgress: (doneCount: number) => void,
-): Promise<WorkerAnswer> {
+): Promise<WorkerResult> {
   const shared = new SharedArrayBuffer(8 + maxInputBytes)
   const header = new Int32Array(shared, 0, 2)
   const current = () => new Uint8Array(shared, 8).slice(0, Math.min(header[1]!, maxInputBytes))
@@ -36,10 +36,10 @@ export function runTarget(
       resourceLimits: { maxOldGenerationSizeMb: maxHeapMegabytes },
     })
     let seen = -1
-    const settle = (answer: WorkerAnswer) => {
+    const settle = (result: WorkerResult) => {
       timer.cancel()
       void worker.terminate()
-      resolve(answer)
+      resolve(result)
     }
     const watch = () => {
       const doneCount = Atomics.load(header, 0) >>> 0

@@ -1,7 +1,7 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { FuzzFindingError, fuzz, tryInput } from '@stratakv/testkit'
 import { installAllocationGuard } from './allocation-guard.ts'
-import type { WorkerAnswer, WorkerTask } from './fuzz-job.ts'
+import type { WorkerResult, WorkerTask } from './fuzz-job.ts'
 import { targets } from './targets.ts'
 
 const { targetName, seed, runCount, shared } = workerData as WorkerTask
@@ -14,7 +14,7 @@ const guard = installAllocationGuard()
 const stackFrameCount = Error.stackTraceLimit
 Error.stackTraceLimit = 0
 
-let answer: WorkerAnswer
+let result: WorkerResult
 try {
   const report = fuzz(target, {
     seed,
@@ -27,14 +27,14 @@ try {
       guard.expect(input.length)
     },
   })
-  answer = { kind: 'done', report }
+  result = { kind: 'done', report }
 } catch (error) {
   guard.expect(Number.POSITIVE_INFINITY)
   Error.stackTraceLimit = stackFrameCount
   const input = error instanceof FuzzFindingError ? error.input : current.slice(0, header[1])
-  answer = { kind: 'finding', input, message: String(error), stack: stackOf(input) }
+  result = { kind: 'finding', input, message: String(error), stack: stackOf(input) }
 }
-parentPort!.postMessage(answer)
+parentPort!.postMessage(result)
 
 function stackOf(input: Uint8Array): string {
   try {

@@ -47,21 +47,21 @@ async function main(): Promise<number> {
   let findingCount = 0
   for (const { name } of chosen) {
     const startedAt = clock.now()
-    const answer = await runTarget(clock, { targetName: name, seed, runCount }, (doneCount) => {
+    const result = await runTarget(clock, { targetName: name, seed, runCount }, (doneCount) => {
       if (process.stderr.isTTY) process.stderr.write(`  ${name}: ${doneCount} of ${runCount}\r`)
     })
     const seconds = ((clock.now() - startedAt) / 1000).toFixed(0)
-    if (answer.kind === 'done') {
-      const { report } = answer
+    if (result.kind === 'done') {
+      const { report } = result
       print(
         `ok      ${name}: ${report.runCount} inputs, ${report.acceptedCount} accepted, ${report.outcomeCount} outcomes, ${seconds} s\n`,
       )
       continue
     }
     findingCount++
-    const file = await keep(name, answer.input)
-    print(`FINDING ${name}: ${answer.message}\n${answer.stack}\n`)
-    print(`  the input is in ${file}; once it is refused properly, it stays in the corpus: fuzz/corpus/README.md\n`)
+    const file = await keep(name, result.input)
+    print(`FINDING ${name}: ${result.message}\n${result.stack}\n`)
+    print(`  the input is in ${file}; keep it in the corpus once it is rejected properly (see fuzz/README.md)\n`)
     print(`  replay: npm run fuzz -- ${name} --runs ${runCount} --seed ${seed}\n`)
   }
   print(`fuzz: ${chosen.length - findingCount} passed, ${findingCount} failed\n`)

@@ -30,9 +30,9 @@ import { markerTarget } from '../../packages/server/test/data-directory.fuzz.ts'
 import {
   backupBlockHeaderTarget,
   backupFileHeaderTarget,
+  backupJsonChecksumTarget,
   backupManifestTarget,
   backupPairsTarget,
-  backupSealTarget,
 } from '../../packages/stratakv/test/backup.fuzz.ts'
 import { lz4Target } from '../../wasm/test/lz4.fuzz.ts'
 import { memcomparableTarget } from '../../wasm/test/memcomparable.fuzz.ts'
@@ -68,7 +68,7 @@ export const targets: readonly FuzzTarget[] = [
   fileHeaderTarget,
   fileNameTarget,
   backupManifestTarget,
-  backupSealTarget,
+  backupJsonChecksumTarget,
   backupFileHeaderTarget,
   backupBlockHeaderTarget,
   backupPairsTarget,

@@ -22,7 +22,7 @@ const require = createRequireOfBundle(import.meta.url)`
 /** Builds the bundle if a source has changed. @returns {Promise<string>} the path of the bundle */
 export async function bundleCommand() {
   if (await isCurrent()) return output
-  const begunAt = new Date()
+  const startedAt = new Date()
   const { build } = await import('esbuild')
   const { metafile, outputFiles } = await build({
     absWorkingDir: root,
@@ -49,8 +49,8 @@ export async function bundleCommand() {
   }
   await chmod(output, 0o755)
   // Backdate the bundle to the start of the build, so that a source edited during the build triggers a rebuild.
-  await utimes(output, begunAt, begunAt)
-  await replaceFile(join(packageDirectory, 'dist', 'THIRD-PARTY-LICENSES.txt'), await licensesOf(inputs))
+  await utimes(output, startedAt, startedAt)
+  await replaceFile(join(packageDirectory, 'dist', 'THIRD-PARTY-LICENSES.txt'), await collectLicenses(inputs))
   await replaceFile(inputsFile, JSON.stringify(inputs))
   return output
 }
@@ -77,7 +77,7 @@ async function isCurrent() {
 }
 
 /** Collects the license texts of the bundled packages, which must be distributed with the code. */
-async function licensesOf(inputs) {
+async function collectLicenses(inputs) {
   const directories = new Set(
     inputs.map((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0]).filter(Boolean),
   )

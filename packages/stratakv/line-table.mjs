@@ -21,7 +21,7 @@ export function lineTable(mapText, directory) {
   let [source, line] = [0, 0]
   for (const [at, segments] of lines.entries()) {
     for (const [order, segment] of segments.split(',').entries()) {
-      const [, sourceStep, lineStep] = numbersOf(segment)
+      const [, sourceStep, lineStep] = decodeVlq(segment)
       if (sourceStep === undefined) continue
       source += sourceStep
       line += lineStep
@@ -37,7 +37,7 @@ export function lineTable(mapText, directory) {
  * Decodes Base64 VLQ: five bits per digit, least significant first, plus a continuation bit. The lowest bit is the
  * sign.
  */
-function numbersOf(segment) {
+function decodeVlq(segment) {
   const numbers = []
   let [value, shift] = [0, 0]
   for (const digit of segment) {

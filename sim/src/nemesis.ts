@@ -1,8 +1,8 @@
-import { below, type SeededRandom } from '@stratakv/core'
+import { randomBelow, type SeededRandom } from '@stratakv/core'
 import type { FeatureContext, FeatureParts } from './features/feature.ts'
 import { pick } from './pick.ts'
-import { soundDisk } from './world/machine-disk.ts'
-import { borderKey } from './world/region-keys.ts'
+import { healthyDisk } from './world/machine-disk.ts'
+import { boundaryKey } from './world/region-keys.ts'
 import type { SimulatedCluster } from './world/simulated-cluster.ts'
 
 /** Injects the faults of a seed's features, and heals them. */
@@ -20,9 +20,11 @@ export class Nemesis {
     this.#only = only
     const splitKeys = () => {
       const keys = (['raw', 'txn'] as const).flatMap((mode) =>
-        features.flatMap((each) => each.splitKeys?.[mode] ?? []).map((key) => borderKey(cluster.apiVersion, mode, key)),
+        features
+          .flatMap((each) => each.splitKeys?.[mode] ?? [])
+          .map((key) => boundaryKey(cluster.apiVersion, mode, key)),
       )
-      return keys.length > 0 ? keys : [borderKey(cluster.apiVersion, 'txn', 't/m')]
+      return keys.length > 0 ? keys : [boundaryKey(cluster.apiVersion, 'txn', 't/m')]
     }
     this.context = {
       cluster,
@@ -45,10 +47,10 @@ export class Nemesis {
       this.context.cluster.logger.info(`fault: ${name}`)
       await run()
     }
-    await this.passTime(below(random, 4000))
-    if (below(random, 3) > 0) {
+    await this.passTime(randomBelow(random, 4000))
+    if (randomBelow(random, 3) > 0) {
       this.heal()
-      await this.passTime(below(random, 3000))
+      await this.passTime(randomBelow(random, 3000))
     }
   }
 
@@ -58,7 +60,7 @@ export class Nemesis {
     this.context.cluster.logger.info('faults healed')
     network.heal()
     for (const machine of [...machines, ...pdMachines]) {
-      Object.assign(machine.disk.mood, soundDisk)
+      Object.assign(machine.disk.behavior, healthyDisk)
       machine.clock.resume()
       void machine.start()
     }
@@ -69,7 +71,7 @@ export class Nemesis {
     const untilMs = cluster.clock.now() + ms
     while (cluster.clock.now() < untilMs) {
       for (const feature of this.#features) feature.tick?.(this.context)
-      await cluster.clock.advance(20 + below(random, 300))
+      await cluster.clock.advance(20 + randomBelow(random, 300))
     }
   }
 }

@@ -1,6 +1,6 @@
-import { below, type SeededRandom } from '@stratakv/core'
+import { randomBelow, type SeededRandom } from '@stratakv/core'
 
 /** One of `items`, which must not be empty. */
 export function pick<T>(random: SeededRandom, items: readonly T[]): T {
-  return items[below(random, items.length)]!
+  return items[randomBelow(random, items.length)]!
 }

@@ -10,9 +10,9 @@ import {
   seededRandom,
 } from '@stratakv/core'
 import { type Logger, silentLogger } from '@stratakv/server'
-import { unendedCommands } from './check/commands.ts'
-import { unsettledFlowControl } from './check/flow-control.ts'
-import { unequalReplicas } from './check/replicas.ts'
+import { findStuckCommands } from './check/commands.ts'
+import { findFlowControlProblem } from './check/flow-control.ts'
+import { findReplicaMismatch } from './check/replicas.ts'
 import { allFeatures } from './features/all.ts'
 import { drawFeatures, type FeatureChoice } from './features/draw.ts'
 import type { FeatureParts } from './features/feature.ts'
@@ -48,13 +48,13 @@ export interface SeedReport {
 }
 
 /** How long clients run before the first fault, and after the last. */
-const calmMs = 1000
+const faultFreeMs = 1000
 const progressIntervalMs = 50
 const maxStartMs = 60_000
 const maxCallMs = 120_000
 /** Time allowed for the stores to finish their commands after the last client call. */
 const maxCommandMs = 15_000
-const maxEqualMs = 240_000
+const maxConvergeMs = 240_000
 const maxThrottledMs = 60_000
 
 /**
@@ -80,7 +80,7 @@ export async function runSeed(seed: number, options: SeedOptions, onProgress = (
   const nemesis = new Nemesis(cluster, random.fork('nemesis'), features, options.fault)
   const violations: string[] = []
   try {
-    await live(nemesis, features, random.fork('clients'), options, violations)
+    await simulate(nemesis, features, random.fork('clients'), options, violations)
   } catch (error) {
     violations.push(`the run did not finish: ${describe(error)}`)
   }
@@ -133,7 +133,7 @@ function stderrLogger(now: () => number): Logger {
   return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') }
 }
 
-async function live(
+async function simulate(
   nemesis: Nemesis,
   features: readonly FeatureParts[],
   random: SeededRandom,
@@ -154,7 +154,7 @@ async function live(
   }
   // As the first client of API V2 does. Regions are split at the boundaries of its keyspace.
   if (cluster.apiVersion === 'V2') await clock.settle(cluster.pd.keyspace(simulatedKeyspace.name), maxStartMs)
-  await until(cluster, maxStartMs, () => unequalReplicas(cluster))
+  await until(cluster, maxStartMs, () => findReplicaMismatch(cluster))
   for (const feature of features) await feature.prepare?.(context)
   const first = cluster.addClient()
   for (const workload of workloads) await clock.settle(workload.prepare(first.client), maxStartMs)
@@ -162,15 +162,15 @@ async function live(
   const running = workloads.flatMap((workload) =>
     Array.from({ length: workload.clientCount }, (_, at) => at + 1).flatMap((id) => {
       const { client, clock: own } = cluster.addClient()
-      return Array.from({ length: workload.strandCount ?? 1 }, (_, strand) => {
-        const by = { id, strand, client, clock: own, random: random.fork(`${workload.name} ${id} ${strand}`) }
-        return runClient(workload, by, () => isOver).catch((error: unknown) => {
+      return Array.from({ length: workload.concurrency ?? 1 }, (_, lane) => {
+        const actor = { id, lane, client, clock: own, random: random.fork(`${workload.name} ${id} ${lane}`) }
+        return runClient(workload, actor, () => isOver).catch((error: unknown) => {
           violations.push(`a client of ${workload.name} failed unexpectedly: ${describe(error)}`)
         })
       })
     }),
   )
-  await nemesis.passTime(calmMs)
+  await nemesis.passTime(faultFreeMs)
   for (let round = 0; round < roundCount && violations.length + observedViolations(cluster).length === 0; round++)
     await nemesis.round()
   nemesis.heal()
@@ -179,30 +179,34 @@ async function live(
     const down = cluster.machines.find(({ running }) => running === undefined)
     return down && `${down.host} does not start`
   })
-  await clock.advance(calmMs)
+  await clock.advance(faultFreeMs)
   isOver = true
   await clock.settle(Promise.all(running), maxCallMs)
-  await until(cluster, maxCommandMs, () => unendedCommands(cluster))
+  await until(cluster, maxCommandMs, () => findStuckCommands(cluster))
   for (const workload of workloads) {
     while (workload.catchUp && (await clock.settle(workload.catchUp(first.client), maxCallMs)));
     violations.push(...(await clock.settle(workload.check(first.client), maxCallMs)))
   }
   // Replicas that have diverged would be waited for until the deadline.
   if (violations.length > 0) return
-  await until(cluster, maxEqualMs, () => unequalReplicas(cluster))
-  await until(cluster, maxThrottledMs, () => unsettledFlowControl(cluster))
+  await until(cluster, maxConvergeMs, () => findReplicaMismatch(cluster))
+  await until(cluster, maxThrottledMs, () => findFlowControlProblem(cluster))
   for (const feature of features) violations.push(...((await feature.check?.(context)) ?? []))
 }
 
 /** Advances time until `findProblem` returns `undefined`. @throws Error with the last problem, on timeout */
-async function until(cluster: SimulatedCluster, maxMs: number, look: () => Promise<string | undefined>): Promise<void> {
+async function until(
+  cluster: SimulatedCluster,
+  maxMs: number,
+  findProblem: () => Promise<string | undefined>,
+): Promise<void> {
   const deadline = cluster.clock.now() + maxMs
   for (;;) {
     if (observedViolations(cluster).length > 0) throw new Error('stopped at the first violation')
-    const missing = await look()
-    if (missing === undefined) return
-    cluster.logger.debug(`waiting: ${missing}`)
-    if (cluster.clock.now() >= deadline) throw new Error(`timed out after ${maxMs} ms: ${missing}`)
+    const problem = await findProblem()
+    if (problem === undefined) return
+    cluster.logger.debug(`waiting: ${problem}`)
+    if (cluster.clock.now() >= deadline) throw new Error(`timed out after ${maxMs} ms: ${problem}`)
     // A machine whose disk has failed is started again, as its supervisor would.
     for (const machine of [...cluster.machines, ...cluster.pdMachines]) {
       if (machine.failures.length > 0) void machine.start()
@@ -214,23 +218,25 @@ async function until(cluster: SimulatedCluster, maxMs: number, look: () => Promi
 /** What the continuous checks have found so far. */
 function observedViolations(cluster: SimulatedCluster): string[] {
   const timestamp = cluster.timestamps.violation()
-  return [...cluster.wire.violations, ...unexplained(cluster), ...(timestamp === undefined ? [] : [timestamp])]
+  return [...cluster.wire.violations, ...unexpectedFailures(cluster), ...(timestamp === undefined ? [] : [timestamp])]
 }
 
 /** A process may fail only because of an injected fault. */
-function unexplained(cluster: SimulatedCluster): string[] {
+function unexpectedFailures(cluster: SimulatedCluster): string[] {
   return [...cluster.machines, ...cluster.pdMachines].flatMap(({ host, failures }) =>
-    failures.filter((error) => !isExplained(error)).map((error) => `${host} failed without an injected fault: ${describe(error)}`),
+    failures
+      .filter((error) => !isInjected(error))
+      .map((error) => `${host} failed without an injected fault: ${describe(error)}`),
   )
 }
 
-function isExplained(error: unknown): boolean {
+function isInjected(error: unknown): boolean {
   if (!(error instanceof Error)) return false
   if (error instanceof FileIoError || error instanceof NoSpaceError || error instanceof RpcStatusError) return true
   if (error instanceof StrataError && error.code === 'PD_CLIENT_UNAVAILABLE') return true
   // A write failed and could not be rolled back. All of its errors must be injected.
-  if (error instanceof AggregateError) return error.errors.every(isExplained)
-  return isExplained(error.cause)
+  if (error instanceof AggregateError) return error.errors.every(isInjected)
+  return isInjected(error.cause)
 }
 
 function describe(error: unknown): string {

@@ -1,7 +1,7 @@
 import { seededRandom } from '@stratakv/core'
 import { kvEngineCompliance } from '@stratakv/core/compliance'
 import { createMemoryDisk } from '@stratakv/memory'
-import { createTwinChecksum } from '@stratakv/wasm'
+import { createReferenceChecksum } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
 import { openLoggedEngine } from '../src/world/logged-engine.ts'
 
@@ -13,7 +13,7 @@ describe.each([{ name: 'LoggedEngine' }, { name: 'LoggedEngine with slow reads',
       {
         async create() {
           const fileSystem = createMemoryDisk({ random: seededRandom(1) })
-          const open = () => openLoggedEngine({ ...deps, fileSystem, checksum: createTwinChecksum() }, '/db')
+          const open = () => openLoggedEngine({ ...deps, fileSystem, checksum: createReferenceChecksum() }, '/db')
           const engine = await open()
           const opened = [engine]
           return {
@@ -35,7 +35,7 @@ describe.each([{ name: 'LoggedEngine' }, { name: 'LoggedEngine with slow reads',
 
 describe('LoggedEngine', () => {
   it('keeps synced writes across a power cut, and drops torn ones', async () => {
-    const checksum = createTwinChecksum()
+    const checksum = createReferenceChecksum()
     for (let seed = 1; seed <= 100; seed++) {
       // Odd seeds: records of a multiple of eight bytes, as long as a header of zeros.
       const valueBytes = seed % 2 === 0 ? 700 : 8 * 80 - 19

@@ -5,19 +5,19 @@ import { MachineDisk } from '../src/world/machine-disk.ts'
 import { ProcessClock } from '../src/world/process-clock.ts'
 
 it('keeps the bytes of a sync that failed late', async () => {
-  const world = simulatedClock()
-  const disk = new MachineDisk(world, seededRandom(1))
-  const open = () => disk.openedBy(new ProcessClock(world, { rate: 1, wallOffsetMs: 0 }))
+  const worldClock = simulatedClock()
+  const disk = new MachineDisk(worldClock, seededRandom(1))
+  const open = () => disk.openedBy(new ProcessClock(worldClock, { rate: 1, wallOffsetMs: 0 }))
   const write = async () => {
     const fileSystem = open()
     const file = await fileSystem.open('/log', 'create-new')
     await fileSystem.syncDirectory('/')
     await file.append([Uint8Array.of(1, 2, 3)])
-    disk.mood.failingLate = 1
+    disk.behavior.lateSyncErrorRate = 1
     await file.sync('data')
   }
-  await expect(world.settle(write(), 1000)).rejects.toThrow(FileIoError)
-  disk.mood.failingLate = 0
+  await expect(worldClock.settle(write(), 1000)).rejects.toThrow(FileIoError)
+  disk.behavior.lateSyncErrorRate = 0
   disk.cutPower()
-  expect((await world.settle(open().stat('/log'), 1000))?.sizeBytes).toBe(3)
+  expect((await worldClock.settle(open().stat('/log'), 1000))?.sizeBytes).toBe(3)
 })

@@ -35,9 +35,9 @@ describe('tiny limits', () => {
   })
 
   it('replace constants and defaults until the next seed', () => {
-    const source = injectLimits(file, 'const maxRangeLoadCount = 128\nconst defaults = {\n  maxRegionCount: 1000,\n}')
-    const read = new Function(`${source}\nreturn () => [maxRangeLoadCount, defaults.maxRegionCount]`)()
-    setLimits({ [`${file}#maxRangeLoadCount`]: 1, [`${file}#maxRegionCount`]: 2 })
+    const source = injectLimits(file, 'const maxRangeLoadCount = 128\nconst defaults = {\n  maxRegions: 1000,\n}')
+    const read = new Function(`${source}\nreturn () => [maxRangeLoadCount, defaults.maxRegions]`)()
+    setLimits({ [`${file}#maxRangeLoadCount`]: 1, [`${file}#maxRegions`]: 2 })
     expect(read()).toEqual([1, 2])
     setLimits({})
     expect(read()).toEqual([128, 1000])

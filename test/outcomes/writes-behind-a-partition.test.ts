@@ -25,8 +25,8 @@ it('responds to every write on a partitioned leader, even if the region gets no 
   )
   const next = await leaderOtherThan(deposed.id)
   cluster.network.heal()
-  for (const told of await cluster.clock.settle(Promise.all(writes), maxElectionMs)) {
-    expect(told).toBeInstanceOf(StaleCommandError)
+  for (const outcome of await cluster.clock.settle(Promise.all(writes), maxElectionMs)) {
+    expect(outcome).toBeInstanceOf(StaleCommandError)
   }
   const snapshot = await cluster.clock.settle(Promise.resolve(next.kv.snapshot({ regionId: 1 })), maxElectionMs)
   expect(await snapshot.get('default', Uint8Array.of(1))).toBeUndefined()

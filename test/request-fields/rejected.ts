@@ -68,7 +68,7 @@ export const rejected: readonly Rejection[] = [
       `tikvpb.BatchCommandsRequest.Request.${name}`,
       tikv('BatchCommands'),
       { requests: [{ [name]: {} }], request_ids: [1] },
-      `${name} is not served`,
+      `${name} is not supported`,
     ],
   ),
   [
@@ -83,19 +83,19 @@ export const rejected: readonly Rejection[] = [
     'pdpb.KeyspaceScope.keyspace_identity',
     `/pdpb.PD/${method}`,
     { keyspace_scope: { keyspace_identity: identity } },
-    'by its id',
+    'must be specified by id',
   ]),
   ...each('LoadKeyspaceByID UpdateKeyspaceState', (name) => [
     `keyspacepb.${name}Request.keyspace_identity`,
     keyspace(name),
     { keyspace_identity: identity },
-    'by its id',
+    'must be specified by id',
   ]),
   [
     'keyspacepb.GetAllKeyspacesRequest.start_keyspace_identity',
     keyspace('GetAllKeyspaces'),
     { start_keyspace_identity: identity },
-    'by its id',
+    'must be specified by id',
   ],
   ...each('LoadKeyspace GetAllKeyspaces', (name) => [
     `keyspacepb.${name}Request.namespace`,
@@ -133,7 +133,7 @@ export const rejected: readonly Rejection[] = [
   ['etcdserverpb.RequestOp.request_txn', etcd('Txn'), { success: [{ request_txn: {} }] }, 'not supported'],
 ]
 
-/** Honoured enum fields with a number that a future version might define. It must not be treated as the default. */
+/** Honored enum fields with a number that a future version might define. It must not be treated as the default. */
 export const unknownEnumValues: readonly Rejection[] = [
   ['kvrpcpb.Context.isolation_level', tikv('KvGet'), { context: { isolation_level: 99 } }, '= 99'],
   ['kvrpcpb.PrewriteRequest.assertion_level', tikv('KvPrewrite'), { ...txn, assertion_level: 99 }, '= 99'],

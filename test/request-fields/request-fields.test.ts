@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { GrpcProbe } from '../grpc-probe.ts'
 import { tableRows } from '../markdown-table.ts'
 import { hints } from './hints.ts'
-import { honoured } from './honoured.ts'
+import { honored } from './honored.ts'
 import { type Fields, internalMethods, rejected, unknownEnumValues } from './rejected.ts'
 
 const root = join(import.meta.dirname, '..', '..')
@@ -33,7 +33,7 @@ const expand = ([type, names]: readonly string[]) => names!.split(/\s+/).map((na
 
 describe('the fields and enum values of served requests', () => {
   const notHonoured = [...hints.flatMap(expand), ...new Set(rejected.map(([name]) => name))]
-  const classified = [...Object.entries(honoured).flatMap(expand), ...notHonoured]
+  const classified = [...Object.entries(honored).flatMap(expand), ...notHonoured]
   const reachable = new Set<string>()
   const visit = (type: protobuf.Type | protobuf.Enum) => {
     for (const member of Object.keys(type instanceof protobuf.Enum ? type.values : type.fields)) {
@@ -46,7 +46,7 @@ describe('the fields and enum values of served requests', () => {
   }
   for (const path of servedPaths) if (!internalMethods.includes(path)) visit(methodAt(path).resolvedRequestType!)
 
-  it('are each honoured, rejected or a hint', () => {
+  it('are each honored, rejected or a hint', () => {
     expect([...reachable].filter((name) => !classified.includes(name))).toEqual([])
   })
 
@@ -116,7 +116,7 @@ describe('a node', () => {
   })
 
   it.each(internalMethods)('rejects clients of %s', async (path) => {
-    expect((await call(path, {})).detail).toContain('from StrataKV stores only')
+    expect((await call(path, {})).detail).toContain('only accepts Raft messages from other StrataKV stores')
   })
 
   it('returns the list of global GC barriers only on request', async () => {

@@ -19,7 +19,7 @@ export function findChromium() {
 export async function launchChromium(whatIsSkipped) {
   const executablePath = findChromium()
   if (executablePath === undefined) {
-    console.log(`chromium is not here: ${whatIsSkipped} skipped`)
+    console.log(`chromium not found: ${whatIsSkipped} skipped`)
     process.exit(0)
   }
   // Chromium's sandbox does not work for root. That is safe here, because the browser opens only our own files.

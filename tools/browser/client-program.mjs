@@ -9,8 +9,8 @@ const loader = fileURLToPath(new URL('../../test/run-typescript.mjs', import.met
  * Starts a program of this directory. It prints one line of JSON when it is ready, and ends when its input does.
  *
  * @param {string} name such as `locked-keys.mjs`
- * @param {string} pd address of the placement driver
- * @returns {Promise<{ said: any, end(): Promise<void> }>}
+ * @param {string} pd address of PD
+ * @returns {Promise<{ output: any, end(): Promise<void> }>}
  */
 export async function startProgram(name, pd) {
   const path = fileURLToPath(new URL(name, import.meta.url))
@@ -18,14 +18,14 @@ export async function startProgram(name, pd) {
     stdio: ['pipe', 'pipe', 'inherit'],
   })
   const ended = new Promise((resolve) => child.once('exit', resolve))
-  let said = ''
+  let output = ''
   for await (const chunk of child.stdout.iterator({ destroyOnReturn: false })) {
-    said += chunk
-    if (said.includes('\n')) break
+    output += chunk
+    if (output.includes('\n')) break
   }
-  if (!said.includes('\n')) throw new Error(`${name} exited with ${await ended}`)
+  if (!output.includes('\n')) throw new Error(`${name} exited with ${await ended}`)
   return {
-    said: JSON.parse(said),
+    output: JSON.parse(output),
     async end() {
       child.stdin.end()
       await ended
@@ -34,7 +34,7 @@ export async function startProgram(name, pd) {
 }
 
 /** Called by the program: prints `output` as JSON, and resolves when the program should exit. */
-export async function untilEnd(said) {
-  process.stdout.write(`${JSON.stringify(said)}\n`)
+export async function reportAndWait(output) {
+  process.stdout.write(`${JSON.stringify(output)}\n`)
   for await (const _ of process.stdin);
 }

@@ -18,12 +18,12 @@ const split = {
   policy: 'usekey',
   keys: letters.map((each) => hexOf(`heat/${each}`)),
 }
-const answer = await fetch(`http://${pd}/pd/api/v1/operators`, {
+const response = await fetch(`http://${pd}/pd/api/v1/operators`, {
   method: 'POST',
   headers: { 'content-type': 'application/json' },
   body: JSON.stringify(split),
 })
-if (!answer.ok) throw new Error(await answer.text())
+if (!response.ok) throw new Error(await response.text())
 
 const client = await connect({ pd: [pd] })
 const end = Date.now() + writeMs

@@ -1,7 +1,7 @@
 // locked-keys.mjs PD: two transactions have a deadlock. Then one keeps a lock, and two others are queued behind it
 // until the input ends.
 import { connect } from '@stratakv/client/grpc'
-import { untilEnd } from './client-program.mjs'
+import { reportAndWait } from './client-program.mjs'
 
 const key = 'accounts/<b>bold</b>'
 const client = await connect({ pd: [process.argv[2]] })
@@ -11,13 +11,19 @@ const [first, second, third, left, right] = await Promise.all([begin(), begin(),
 await left.lock(['left'])
 await right.lock(['right'])
 // One of the two gets a deadlock error.
-await Promise.allSettled([left.lock(['right'], { lockWaitMs: 5000 }), right.lock(['left'], { lockWaitMs: 5000 })])
+await Promise.allSettled([
+  left.lock(['right'], { lockWaitTimeoutMs: 5000 }),
+  right.lock(['left'], { lockWaitTimeoutMs: 5000 }),
+])
 
 await first.lock([key])
 await second.lock(['accounts/2'])
-const waits = [second.lock([key], { lockWaitMs: 120_000 }), third.lock(['accounts/2'], { lockWaitMs: 120_000 })]
+const waits = [
+  second.lock([key], { lockWaitTimeoutMs: 120_000 }),
+  third.lock(['accounts/2'], { lockWaitTimeoutMs: 120_000 }),
+]
 const ended = Promise.allSettled(waits)
-await untilEnd({ key, firstTs: String(first.startTs) })
+await reportAndWait({ key, firstTs: String(first.startTs) })
 await Promise.allSettled([first, second, third, left, right].map((txn) => txn.rollback()))
 await ended
 await client.close()

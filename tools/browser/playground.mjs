@@ -11,22 +11,22 @@ const command = fileURLToPath(new URL('../../packages/stratakv/dist/main.js', im
 export async function startPlayground(flags) {
   const node = spawn(process.execPath, [command, 'playground', '--base-port', '0', ...flags], { stdio: 'pipe' })
   const ended = new Promise((resolve) => node.once('exit', resolve))
-  let said = ''
-  let complaints = ''
+  let output = ''
+  let errors = ''
   node.stderr.on('data', (bytes) => {
-    complaints += bytes
+    errors += bytes
   })
   const isReady = new Promise((resolve) =>
     node.stdout.on('data', (bytes) => {
-      said += bytes
-      if (said.includes('Ctrl-C')) resolve(true)
+      output += bytes
+      if (output.includes('Ctrl-C')) resolve(true)
     }),
   )
   if (!(await Promise.race([isReady, ended.then(() => false)]))) {
-    throw new Error(`the playground has ended: ${complaints || said}`)
+    throw new Error(`the playground has ended: ${errors || output}`)
   }
-  const pd = /placement driver\s+(\S+)/.exec(said)?.[1]
-  const stores = [...said.matchAll(/^ {2}store \d+\s+(\S+)\s+http:\/\/(\S+)\/metrics(?:.*?process (\d+))?/gm)].map(
+  const pd = /placement driver\s+(\S+)/.exec(output)?.[1]
+  const stores = [...output.matchAll(/^ {2}store \d+\s+(\S+)\s+http:\/\/(\S+)\/metrics(?:.*?process (\d+))?/gm)].map(
     ([, address, status, processId]) => ({ address, status, ...(processId && { processId: Number(processId) }) }),
   )
   return {

@@ -10,8 +10,8 @@ import { createMemoryDisk, createMemoryEngine } from '@stratakv/memory'
 import {
   createCompressor,
   createKernels,
-  createTwinChecksum,
-  createTwinCompressor,
+  createReferenceChecksum,
+  createReferenceCompressor,
   decodeBytes,
   encodeBytes,
   loadKernels,
@@ -31,15 +31,15 @@ function it(name, body) {
 }
 
 function expect(actual) {
-  const demand = (holds, what) => {
+  const check = (holds, what) => {
     if (!holds) throw new Error(`expected ${show(actual)} ${what}`)
   }
   return {
-    toBe: (expected) => demand(Object.is(actual, expected), `to be ${show(expected)}`),
-    toEqual: (expected) => demand(isEqual(actual, expected), `to equal ${show(expected)}`),
-    toBeInstanceOf: (expected) => demand(actual instanceof expected, `to be a ${expected.name}`),
-    toBeUndefined: () => demand(actual === undefined, 'to be undefined'),
-    toBeGreaterThan: (expected) => demand(actual > expected, `to be greater than ${show(expected)}`),
+    toBe: (expected) => check(Object.is(actual, expected), `to be ${show(expected)}`),
+    toEqual: (expected) => check(isEqual(actual, expected), `to equal ${show(expected)}`),
+    toBeInstanceOf: (expected) => check(actual instanceof expected, `to be a ${expected.name}`),
+    toBeUndefined: () => check(actual === undefined, 'to be undefined'),
+    toBeGreaterThan: (expected) => check(actual > expected, `to be greater than ${show(expected)}`),
   }
 }
 
@@ -85,16 +85,16 @@ describe('memory disk', () => {
 
 describe('wasm kernels', () => checksumCompliance(t, { create: () => createKernels() }))
 describe('wasm kernels, compiled off the main thread', () => checksumCompliance(t, { create: () => loadKernels() }))
-describe('their reference implementations', () => checksumCompliance(t, { create: createTwinChecksum }))
+describe('their reference implementations', () => checksumCompliance(t, { create: createReferenceChecksum }))
 describe('LZ4 kernels', () => compressorCompliance(t, { create: () => createCompressor() }))
-describe('LZ4 reference implementation', () => compressorCompliance(t, { create: createTwinCompressor }))
+describe('LZ4 reference implementation', () => compressorCompliance(t, { create: createReferenceCompressor }))
 
 describe('keys', () => {
   /**
    * Keys and their encoded form (TiKV's memcomparable form): groups of eight bytes, each followed by a byte that gives
    * the padding length.
    */
-  const answers = [
+  const vectors = [
     [[], [0, 0, 0, 0, 0, 0, 0, 0, 0xf7]],
     [
       [1, 2, 3],
@@ -105,7 +105,7 @@ describe('keys', () => {
       [1, 2, 3, 4, 5, 6, 7, 8, 0xff, 0, 0, 0, 0, 0, 0, 0, 0, 0xf7],
     ],
   ]
-  for (const [plain, encoded] of answers) {
+  for (const [plain, encoded] of vectors) {
     it(`of ${plain.length} bytes round-trip through their known encoding in the kernel and the reference implementation`, () => {
       expect(encodeBytes(Uint8Array.from(plain))).toEqual(Uint8Array.from(encoded))
       expect(decodeBytes(Uint8Array.from(encoded)).key).toEqual(Uint8Array.from(plain))

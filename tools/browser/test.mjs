@@ -10,15 +10,15 @@ import { serveDirectory } from './static-server.mjs'
 
 const wanted = ['@stratakv/core', '@stratakv/memory', '@stratakv/wasm']
 
-const browser = await launchChromium('the suites in a browser are')
+const browser = await launchChromium('browser suites')
 const directory = await mkdtemp(join(tmpdir(), 'stratakv-browser-'))
 const server = await serveDirectory(directory)
 try {
-  await layOut()
+  await prepareSite()
   const page = await browser.newPage()
-  const complaints = []
-  page.on('pageerror', (error) => complaints.push(error.stack))
-  page.on('console', (message) => message.type() === 'error' && complaints.push(message.text()))
+  const errors = []
+  page.on('pageerror', (error) => errors.push(error.stack))
+  page.on('console', (message) => message.type() === 'error' && errors.push(message.text()))
   await page.goto(`${server.origin}/index.html`)
   const isLoaded = await page
     .waitForFunction(() => globalThis.runTests !== undefined, null, { timeout: 30_000 })
@@ -27,7 +27,7 @@ try {
       () => false,
     )
   const outcomes = isLoaded ? await page.evaluate(() => globalThis.runTests()) : []
-  report(outcomes, complaints)
+  report(outcomes, errors)
 } finally {
   await browser.close()
   await server.close()
@@ -35,7 +35,7 @@ try {
 }
 
 /** Unpacks the archives into the served directory and writes the page that loads them. */
-async function layOut() {
+async function prepareSite() {
   const archives = await packPublished(directory, wanted)
   const imports = {}
   for (const { name, manifest, path } of archives) {
@@ -54,18 +54,18 @@ async function layOut() {
   await writeFile(join(directory, 'index.html'), html)
 }
 
-function report(outcomes, complaints) {
+function report(outcomes, errors) {
   const suites = suitesOf(outcomes)
   for (const [suite, all] of suites) {
     const failed = all.filter(({ error }) => error !== undefined)
     console.log(
-      `${failed.length === 0 ? 'ok   ' : 'wrong'} ${suite}: ${all.length - failed.length} of ${all.length} tests`,
+      `${failed.length === 0 ? 'ok   ' : 'FAIL '} ${suite}: ${all.length - failed.length} of ${all.length} tests`,
     )
     for (const { name, error } of failed) console.log(`      ${name}\n      ${error.replaceAll('\n', '\n      ')}`)
   }
-  for (const complaint of complaints) console.log(`wrong ${complaint}`)
-  if (outcomes.length === 0) console.log('wrong no test ran')
-  if (outcomes.length === 0 || complaints.length > 0 || outcomes.some(({ error }) => error)) process.exitCode = 1
+  for (const error of errors) console.log(`FAIL  ${error}`)
+  if (outcomes.length === 0) console.log('FAIL  no test ran')
+  if (outcomes.length === 0 || errors.length > 0 || outcomes.some(({ error }) => error)) process.exitCode = 1
 }
 
 /** Groups the outcomes by suite, which is the first part of a test's name. */

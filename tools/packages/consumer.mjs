@@ -52,10 +52,10 @@ export class Consumer {
   async installFrom(other, archive) {
     await mkdir(this.#directory)
     await this.#write('package.json', JSON.stringify({ private: true, type: 'module' }))
-    const lock = await readFile(join(other.#folder, 'node_modules', '.package-lock.json'), 'utf8')
+    const lock = await readFile(join(other.#directory, 'node_modules', '.package-lock.json'), 'utf8')
     for (const path of installedClosure(JSON.parse(lock).packages, [archive.name, '@types/node'])) {
       await mkdir(dirname(join(this.#directory, path)), { recursive: true })
-      await this.#run('cp', ['-al', join(other.#folder, path), join(this.#directory, path)])
+      await this.#run('cp', ['-al', join(other.#directory, path), join(this.#directory, path)])
     }
   }
 
@@ -85,7 +85,7 @@ export class Consumer {
     await this.#run(this.#tsc, ['-p', 'programs.json'])
     await this.#write('run-programs.js', runnerOf(programs))
     await this.#run(process.execPath, ['run-programs.js'])
-    return JSON.parse(await readFile(join(this.#directory, 'faults.json'), 'utf8'))
+    return JSON.parse(await readFile(join(this.#directory, 'failures.json'), 'utf8'))
   }
 
   async runCommand(name, args) {
@@ -107,7 +107,7 @@ export class Consumer {
 }
 
 /**
- * A program that runs the compiled programs and writes a message for each that failed to faults.json. It is one process, because a short
+ * A program that runs the compiled programs and writes a message for each that failed to failures.json. It is one process, because a short
  * program spends most of its time on loading our packages. If a program ends the process, its name is the last that was printed. If one
  * leaves something open, the process does not end, and the check fails without a name.
  */
@@ -115,12 +115,12 @@ function runnerOf(programs) {
   const files = programs.map(({ name, file }) => [name, `./compiled/${file}.js`])
   return `
     import { writeFile } from 'node:fs/promises'
-    const faults = []
+    const failures = []
     for (const [name, file] of ${JSON.stringify(files)}) {
       console.log('running ' + name)
-      await import(file).catch((error) => faults.push(name + ': ' + (error?.stack ?? error)))
+      await import(file).catch((error) => failures.push(name + ': ' + (error?.stack ?? error)))
     }
-    await writeFile('faults.json', JSON.stringify(faults))
+    await writeFile('failures.json', JSON.stringify(failures))
   `
 }
 

@@ -18,7 +18,8 @@ export function installedClosure(packages, names) {
     } = packages[path]
     for (const needed of Object.keys(dependencies)) visit(needed, path)
     for (const peer of Object.keys(peerDependencies)) if (!peerDependenciesMeta[peer]?.optional) visit(peer, path)
-    for (const wish of Object.keys(optionalDependencies)) if (!wish.startsWith('@stratakv/')) visit(wish, path)
+    for (const optional of Object.keys(optionalDependencies))
+      if (!optional.startsWith('@stratakv/')) visit(optional, path)
   }
   for (const name of names) visit(name, '')
   return [...found].filter((path) => path.lastIndexOf('node_modules/') === 0)

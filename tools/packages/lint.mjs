@@ -16,7 +16,7 @@ import { Consumer, programsOf } from './consumer.mjs'
 const ignoredResolutions = ['node10', 'node16-cjs']
 
 /** Checks the types of an archive with are-the-types-wrong. This is done in one process, which has to load the compiler only once. */
-async function typeFaults(tarball) {
+async function typeErrors(tarball) {
   const { types, problems = [] } = await checkPackage(createPackageFromTarballData(new Uint8Array(tarball)))
   if (!types) return ['attw: the package has no types']
   return problems
@@ -26,16 +26,17 @@ async function typeFaults(tarball) {
 
 /** Checks the content of an archive. Resolves to a message for each problem. */
 async function lint({ manifest, path, files, entries }) {
-  const faults = []
+  const failures = []
   for (const wanted of ['LICENSE', 'README.md', 'package.json']) {
-    if (!files.includes(wanted)) faults.push(`${wanted} is missing`)
+    if (!files.includes(wanted)) failures.push(`${wanted} is missing`)
   }
   // Libraries contain their sources for the source maps. A command is a single file, and its source map includes the sources.
   for (const directory of entries.length > 0 ? ['dist/', 'src/'] : ['dist/']) {
-    if (!files.some((file) => file.startsWith(directory))) faults.push(`${directory} is missing`)
+    if (!files.some((file) => file.startsWith(directory))) failures.push(`${directory} is missing`)
   }
   for (const file of files) {
-    if (/(^|\/)(test|bench|node_modules)\/|\.test\.|\.bench\./.test(file)) faults.push(`${file} is not for users`)
+    if (/(^|\/)(test|bench|node_modules)\/|\.test\.|\.bench\./.test(file))
+      failures.push(`${file} must not be published`)
   }
 
   const tarball = await readFile(path)
@@ -44,15 +45,15 @@ async function lint({ manifest, path, files, entries }) {
     strict: true,
     pack: { tarball: tarball.buffer.slice(tarball.byteOffset, tarball.byteOffset + tarball.byteLength) },
   })
-  faults.push(...messages.map((message) => `publint: ${formatMessage(message, manifest) ?? message.code}`))
+  failures.push(...messages.map((message) => `publint: ${formatMessage(message, manifest) ?? message.code}`))
 
   // A package that only has a command has no entry points, and so no types to check.
-  if (entries.length > 0) faults.push(...(await typeFaults(tarball)))
-  return faults
+  if (entries.length > 0) failures.push(...(await typeErrors(tarball)))
+  return failures
 }
 
 /** Installs a package alone. This finds dependencies that are missing in its manifest, because no other package brings them. */
-async function aloneFaults(archive, archives, everything, into) {
+async function checkInstalledAlone(archive, archives, everything, into) {
   const consumer = new Consumer(join(into, `alone-${archive.name.replaceAll(/\W/g, '-')}`))
   // Only npm makes links to commands.
   if (archive.manifest.bin !== undefined) await consumer.install(closureOf(archive, archives))
@@ -83,16 +84,16 @@ const withoutNative = {
       await node.raw.put('city', 'Ulm')
     }
     const config = { 'storage.io-backend': 'native' } as const
-    const refusal = await StorageNode.open({ dataDir: './data', config }).catch((error: unknown) => error)
-    const isRight = refusal instanceof IoBackendUnavailableError && refusal.reason.includes('not installed')
-    if (!isRight) throw new Error(String(refusal))
+    const rejection = await StorageNode.open({ dataDir: './data', config }).catch((error: unknown) => error)
+    const isRight = rejection instanceof IoBackendUnavailableError && rejection.reason.includes('not installed')
+    if (!isRight) throw new Error(String(rejection))
   `,
 }
 
-function report(name, faults) {
-  console.log(`${faults.length === 0 ? 'ok   ' : 'wrong'} ${name}`)
-  for (const fault of faults) console.log(`      ${fault.replaceAll('\n', '\n      ')}`)
-  if (faults.length > 0) process.exitCode = 1
+function report(name, failures) {
+  console.log(`${failures.length === 0 ? 'ok   ' : 'FAIL '} ${name}`)
+  for (const failure of failures) console.log(`      ${failure.replaceAll('\n', '\n      ')}`)
+  if (failures.length > 0) process.exitCode = 1
 }
 
 /** Runs one check and prints its result. An error that it throws counts as a failure. */
@@ -101,14 +102,14 @@ async function check(name, body) {
 }
 
 /** Number of checks that run at the same time. Each is mostly waiting for a process. */
-const atATime = 3
+const concurrency = 3
 
 async function checkAll(archives, body) {
   const waiting = [...archives]
   const next = async () => {
     for (let archive = waiting.shift(); archive !== undefined; archive = waiting.shift()) await body(archive)
   }
-  await Promise.all(Array.from({ length: atATime }, next))
+  await Promise.all(Array.from({ length: concurrency }, next))
 }
 
 const into = await mkdtemp(join(tmpdir(), 'stratakv-pack-'))
@@ -130,7 +131,7 @@ try {
   )
 
   await checkAll(archives, (archive) =>
-    check(`${archive.name}, alone`, () => aloneFaults(archive, archives, consumer, into)),
+    check(`${archive.name}, alone`, () => checkInstalledAlone(archive, archives, consumer, into)),
   )
 } finally {
   await rm(into, { recursive: true })

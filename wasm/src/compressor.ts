@@ -1,9 +1,9 @@
 import { assert, type Compressor, checkArgument, checkBytes, is } from '@stratakv/core'
 import { lz4Bytes } from './gen/lz4.ts'
-import { assertAcceleration, lz4CompressBound, refuseImplausible } from './lz4-block.ts'
+import { assertAcceleration, checkPlausibleLength, lz4CompressBound } from './lz4-block.ts'
 import { decompressOrThrow, instantiateLz4 } from './lz4-kernels.ts'
+import { createReferenceCompressor } from './reference/compressor.ts'
 import { createResultSlab } from './result-slab.ts'
-import { createTwinCompressor } from './twin/compressor.ts'
 import { webAssembly } from './web-assembly.ts'
 
 const pageBytes = 65536
@@ -12,7 +12,7 @@ const pageBytes = 65536
  * At or above this input length, `compressInto` copies the last literals of a block directly from the input. If the
  * input does not compress, they are all of it, and would otherwise be copied twice.
  */
-const minTailApartBytes = 4096
+const minDirectTailBytes = 4096
 
 /** Options of {@link createCompressor}. */
 export interface CompressorOptions {
@@ -33,12 +33,15 @@ const compressorOptionsCheck = is.options<CompressorOptions>({ maxMemoryBytes: i
 export function createCompressor(options: CompressorOptions = {}): Compressor {
   checkArgument('options', options, compressorOptionsCheck)
   const maxMemoryBytes = options.maxMemoryBytes ?? 8 * 1024 * 1024
-  assert(maxMemoryBytes >= 2 * pageBytes && maxMemoryBytes <= 2 ** 32 - pageBytes, 'maxMemoryBytes must be at least 128 KiB and below 4 GiB')
+  assert(
+    maxMemoryBytes >= 2 * pageBytes && maxMemoryBytes <= 2 ** 32 - pageBytes,
+    'maxMemoryBytes must be at least 128 KiB and below 4 GiB',
+  )
   const api = webAssembly()
   const memory = new api.Memory({ initial: 2 })
   const lz4 = instantiateLz4(new api.Module(lz4Bytes()), memory)
   const source = lz4.arenaStart.value
-  const twin = createTwinCompressor()
+  const reference = createReferenceCompressor()
   const resultOf = createResultSlab()
   let view = new Uint8Array(memory.buffer)
 
@@ -60,7 +63,7 @@ export function createCompressor(options: CompressorOptions = {}): Compressor {
       checkBytes('data', data)
       checkArgument('acceleration', acceleration, is.numeric)
       assertAcceleration(acceleration)
-      if (!reserve(data.length, lz4CompressBound(data.length))) return twin.compress(data, acceleration)
+      if (!reserve(data.length, lz4CompressBound(data.length))) return reference.compress(data, acceleration)
       view.set(data, source)
       const target = source + data.length
       return resultOf(view, target, target + lz4.lz4Compress(source, data.length, target, acceleration))
@@ -73,10 +76,10 @@ export function createCompressor(options: CompressorOptions = {}): Compressor {
       assertAcceleration(acceleration)
       const bound = lz4CompressBound(data.length)
       assert(offset >= 0 && offset + bound <= target.length, 'target must have space for the worst-case block')
-      if (!reserve(data.length, bound)) return twin.compressInto(data, target, offset, acceleration)
+      if (!reserve(data.length, bound)) return reference.compressInto(data, target, offset, acceleration)
       view.set(data, source)
       const block = source + data.length
-      if (data.length < minTailApartBytes) {
+      if (data.length < minDirectTailBytes) {
         const length = lz4.lz4Compress(source, data.length, block, acceleration)
         target.set(view.subarray(block, block + length), offset)
         return offset + length
@@ -90,8 +93,8 @@ export function createCompressor(options: CompressorOptions = {}): Compressor {
     decompress(block, rawLength) {
       checkBytes('block', block)
       checkArgument('rawLength', rawLength, is.anyNumber)
-      refuseImplausible(block.length, rawLength)
-      if (!reserve(block.length, rawLength)) return twin.decompress(block, rawLength)
+      checkPlausibleLength(block.length, rawLength)
+      if (!reserve(block.length, rawLength)) return reference.decompress(block, rawLength)
       view.set(block, source)
       const target = source + block.length
       decompressOrThrow(lz4, source, block.length, target, rawLength)

@@ -11,9 +11,9 @@ export const crc64Polynomial = 0xc96c5795d7870f42n
  * Number of bytes that are processed at a time, with a table for each. Sixteen tables of 256 words are 16
  * KiB: half of a small first-level cache.
  */
-export const crc32Slices = 16
+const crc32Slices = 16
 /** The same for CRC-64. A 64-bit word is two 32-bit halves here, so eight tables already take as much cache as sixteen of CRC-32. */
-export const crc64Slices = 8
+const crc64Slices = 8
 
 /** Table `s` (entries `256 * s` on) holds the CRC register of each byte followed by `s` zero bytes. */
 export function buildCrc32Tables(polynomial: number): Int32Array {

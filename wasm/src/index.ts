@@ -11,6 +11,6 @@ export { createKernels, type Kernels, type KernelsOptions, loadKernels } from '.
 export { lz4CompressBound } from './lz4-block.ts'
 export { type DecodedBytes, decodeBytes, encodeBytes, encodeBytesInto, encodedLength } from './memcomparable.ts'
 export { findNativeChecksum, type NativeChecksum } from './native-checksum.ts'
-export { createTwinChecksum } from './twin/checksum.ts'
-export { createTwinCompressor } from './twin/compressor.ts'
+export { createReferenceChecksum } from './reference/checksum.ts'
+export { createReferenceCompressor } from './reference/compressor.ts'
 export type { WasmMemory } from './web-assembly.ts'

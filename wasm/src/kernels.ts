@@ -2,7 +2,7 @@ import { assert, checkArgument, checkBytes, is } from '@stratakv/core'
 import { KernelMemoryError, MemcomparableError, type MemcomparableFault } from './errors.ts'
 import { kernelBytes } from './gen/kernels.ts'
 import { lz4Bytes } from './gen/lz4.ts'
-import { assertAcceleration, lz4CompressBound, refuseImplausible } from './lz4-block.ts'
+import { assertAcceleration, checkPlausibleLength, lz4CompressBound } from './lz4-block.ts'
 import { decompressOrThrow, instantiateLz4, type Lz4Kernels } from './lz4-kernels.ts'
 import { encodedLength } from './memcomparable.ts'
 import { type WasmGlobal, type WasmMemory, type WasmModule, webAssembly } from './web-assembly.ts'
@@ -142,7 +142,7 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
   const assertInside = (pointer: number, length: number): void => {
     assert(pointer >= 0 && length >= 0 && pointer + length <= view().length, 'range must be in linear memory')
   }
-  const assertApart = (left: number, leftLength: number, right: number, rightLength: number): void => {
+  const assertDisjoint = (left: number, leftLength: number, right: number, rightLength: number): void => {
     assert(left + leftLength <= right || right + rightLength <= left, 'source and target must not overlap')
   }
   // LZ4 is compiled when it is first used, because most users never compress.
@@ -234,15 +234,15 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
       const bound = lz4CompressBound(length)
       assertInside(source, length)
       assertInside(target, bound)
-      assertApart(source, length, target, bound)
+      assertDisjoint(source, length, target, bound)
       assertAcceleration(acceleration)
       return lz4().lz4Compress(source, length, target, acceleration) >>> 0
     },
     lz4DecompressAt(source, length, target, rawLength) {
       assertInside(source, length)
-      refuseImplausible(length, rawLength)
+      checkPlausibleLength(length, rawLength)
       assertInside(target, rawLength)
-      assertApart(source, length, target, rawLength)
+      assertDisjoint(source, length, target, rawLength)
       decompressOrThrow(lz4(), source, length, target, rawLength)
     },
   }

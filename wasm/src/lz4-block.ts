@@ -32,7 +32,7 @@ export function assertAcceleration(acceleration: number): void {
 }
 
 /** Throws when no block of `blockLength` bytes can hold `rawLength` bytes. Call this before allocating memory for them. */
-export function refuseImplausible(blockLength: number, rawLength: number): void {
+export function checkPlausibleLength(blockLength: number, rawLength: number): void {
   assert(Number.isInteger(rawLength) && rawLength >= 0, 'rawLength must be a non-negative integer')
   // One byte of a block expands to at most 255 bytes, when it extends a match length.
   if (rawLength > blockLength * 255 || rawLength > maxCompressorRawBytes) {

@@ -1,8 +1,15 @@
 import { checksumCompliance } from '@stratakv/core/compliance'
 import { describe, expect, it } from 'vitest'
-import { createChecksum, createKernels, createTwinChecksum, findNativeChecksum, loadKernels } from '../src/index.ts'
+import {
+  createChecksum,
+  createKernels,
+  createReferenceChecksum,
+  findNativeChecksum,
+  loadKernels,
+} from '../src/index.ts'
 
-describe('reference implementation', () => checksumCompliance({ describe, it, expect }, { create: createTwinChecksum }))
+describe('reference implementation', () =>
+  checksumCompliance({ describe, it, expect }, { create: createReferenceChecksum }))
 
 describe('kernels', () => checksumCompliance({ describe, it, expect }, { create: () => createKernels() }))
 

@@ -1,9 +1,10 @@
 import type { Compressor } from '@stratakv/core'
 import { compressorCompliance } from '@stratakv/core/compliance'
 import { describe, expect, it } from 'vitest'
-import { createCompressor, createKernels, createTwinCompressor, type Kernels, loadKernels } from '../src/index.ts'
+import { createCompressor, createKernels, createReferenceCompressor, type Kernels, loadKernels } from '../src/index.ts'
 
-describe('reference implementation', () => compressorCompliance({ describe, it, expect }, { create: createTwinCompressor }))
+describe('reference implementation', () =>
+  compressorCompliance({ describe, it, expect }, { create: createReferenceCompressor }))
 
 describe('kernels on a memory of their own', () =>
   compressorCompliance({ describe, it, expect }, { create: () => createCompressor() }))
@@ -23,16 +24,16 @@ describe('kernels compiled off the main thread', () =>
  */
 function inArena(kernels: Kernels): Compressor {
   const compress = (data: Uint8Array, acceleration?: number): Uint8Array => {
-    const bound = twin.compressBound(data.length)
+    const bound = reference.compressBound(data.length)
     kernels.reserveArena(data.length + bound)
     const target = kernels.arenaStart
     const source = kernels.view().length - data.length
     kernels.view().set(data, source)
     return kernels.view().slice(target, target + kernels.lz4CompressAt(source, data.length, target, acceleration))
   }
-  const twin = createTwinCompressor()
+  const reference = createReferenceCompressor()
   return {
-    compressBound: twin.compressBound,
+    compressBound: reference.compressBound,
     compress,
     compressInto(data, target, offset, acceleration) {
       const block = compress(data, acceleration)

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   createKernels,
-  createTwinChecksum,
+  createReferenceChecksum,
   decodeBytes,
   encodeBytes,
   KernelMemoryError,
@@ -13,13 +13,13 @@ import {
 describe('kernels', () => {
   it('match the reference implementations for any bytes and seed', () => {
     const kernels = createKernels()
-    const twin = createTwinChecksum()
+    const reference = createReferenceChecksum()
     const seed64 = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n })
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), fc.nat(0xffffffff), seed64, (data, seed, seedWide) => {
-        expect(kernels.crc32(data, seed)).toBe(twin.crc32(data, seed))
-        expect(kernels.crc32c(data, seed)).toBe(twin.crc32c(data, seed))
-        expect(kernels.crc64(data, seedWide)).toBe(twin.crc64(data, seedWide))
+        expect(kernels.crc32(data, seed)).toBe(reference.crc32(data, seed))
+        expect(kernels.crc32c(data, seed)).toBe(reference.crc32c(data, seed))
+        expect(kernels.crc64(data, seedWide)).toBe(reference.crc64(data, seedWide))
       }),
       { numRuns: 500 },
     )
@@ -27,7 +27,7 @@ describe('kernels', () => {
 
   it('match the reference implementations at every length around the folding sizes', () => {
     const kernels = createKernels()
-    const twin = createTwinChecksum()
+    const reference = createReferenceChecksum()
     const data = Uint8Array.from({ length: 12_000 }, (_, at) => Math.imul(at, 0x9e3779b1) >>> 24)
     for (const [first, last] of [
       [30, 420],
@@ -37,8 +37,8 @@ describe('kernels', () => {
     ] as const) {
       for (let length = first; length <= last; length++) {
         const part = data.subarray(length % 17, (length % 17) + length)
-        expect([length, kernels.crc32(part, length)]).toEqual([length, twin.crc32(part, length)])
-        expect([length, kernels.crc32c(part, length)]).toEqual([length, twin.crc32c(part, length)])
+        expect([length, kernels.crc32(part, length)]).toEqual([length, reference.crc32(part, length)])
+        expect([length, kernels.crc32c(part, length)]).toEqual([length, reference.crc32c(part, length)])
       }
     }
   })
@@ -53,13 +53,13 @@ describe('kernels', () => {
         encoded[at % encoded.length] = value
         const input = encoded.subarray(0, cut)
         kernels.view().set(input, kernels.arenaStart)
-        const byTwin = outcome(() => toHex(decodeBytes(input).key))
+        const byReference = outcome(() => toHex(decodeBytes(input).key))
         const byKernel = outcome(() => {
           const target = kernels.arenaStart + 512
           const length = kernels.decodeBytesAt(kernels.arenaStart, input.length, target)
           return toHex(kernels.view().subarray(target, target + length))
         })
-        expect(byKernel).toEqual(byTwin)
+        expect(byKernel).toEqual(byReference)
       }),
       { numRuns: 1000 },
     )

@@ -2,7 +2,7 @@ import { assert, CompressedBlockError, equalBytes, type SeededRandom } from '@st
 import type { FuzzTarget } from '@stratakv/testkit'
 import { createKernels } from '../src/kernels.ts'
 import { lz4CompressBound } from '../src/lz4-block.ts'
-import { createTwinCompressor } from '../src/twin/compressor.ts'
+import { createReferenceCompressor } from '../src/reference/compressor.ts'
 
 const maxInputBytes = 2048
 /** Maximum raw length that an input can request: its first two bytes hold a 13-bit length. */
@@ -15,7 +15,7 @@ const kernels = createKernels()
 /** The block ends one guard length before the target. */
 const target = kernels.arenaStart + maxInputBytes + 2 * guardBytes
 kernels.reserveArena(target + rawLengthMask + guardBytes - kernels.arenaStart)
-const twin = createTwinCompressor()
+const reference = createReferenceCompressor()
 
 interface Decompressed {
   readonly raw: Uint8Array
@@ -30,18 +30,18 @@ function byKernel(block: Uint8Array, rawLength: number): Uint8Array | Compressed
   view.fill(guardByte, source - guardBytes, target)
   view.fill(guardByte, end, end + guardBytes)
   view.set(block, source)
-  let refusal: CompressedBlockError | undefined
+  let failure: CompressedBlockError | undefined
   try {
     kernels.lz4DecompressAt(source, block.length, target, rawLength)
   } catch (error) {
     if (!(error instanceof CompressedBlockError)) throw error
-    refusal = error
+    failure = error
   }
   assertGuards(view, source - guardBytes, source)
   assertGuards(view, target - guardBytes, target)
   assertGuards(view, end, end + guardBytes)
   assert(equalBytes(view.subarray(source, source + block.length), block), 'the block is as it was')
-  return refusal ?? view.subarray(target, end)
+  return failure ?? view.subarray(target, end)
 }
 
 function assertGuards(view: Uint8Array, from: number, to: number): void {
@@ -65,13 +65,13 @@ function seeds(random: SeededRandom): Uint8Array[] {
     const block = new Uint8Array(2 + lz4CompressBound(raw.length))
     block[0] = raw.length
     block[1] = raw.length >>> 8
-    return block.slice(0, twin.compressInto(raw, block, 2))
+    return block.slice(0, reference.compressInto(raw, block, 2))
   })
 }
 
 export const lz4Target: FuzzTarget<Decompressed> = {
   name: 'wasm/lz4',
-  refusals: [CompressedBlockError],
+  expectedErrors: [CompressedBlockError],
   maxInputBytes,
   seeds,
   decode(input) {
@@ -79,8 +79,11 @@ export const lz4Target: FuzzTarget<Decompressed> = {
     const rawLength = (input[0] ?? 0) | (((input[1] ?? 0) << 8) & rawLengthMask)
     const found = byKernel(block, rawLength)
     try {
-      const raw = twin.decompress(block, rawLength)
-      assert(!(found instanceof CompressedBlockError) && equalBytes(found, raw), 'kernel and reference find the same bytes')
+      const raw = reference.decompress(block, rawLength)
+      assert(
+        !(found instanceof CompressedBlockError) && equalBytes(found, raw),
+        'kernel and reference find the same bytes',
+      )
       return { raw, block }
     } catch (error) {
       if (!(error instanceof CompressedBlockError)) throw error
@@ -93,8 +96,8 @@ export const lz4Target: FuzzTarget<Decompressed> = {
   },
   check({ raw, block }) {
     // Bytes that were accepted can be compressed again, to a block that both implementations read.
-    const again = twin.compress(raw)
-    assert(equalBytes(twin.decompress(again, raw.length), raw), 'what was accepted survives another round')
+    const again = reference.compress(raw)
+    assert(equalBytes(reference.decompress(again, raw.length), raw), 'what was accepted survives another round')
     const found = byKernel(block, raw.length)
     assert(!(found instanceof CompressedBlockError) && equalBytes(found, raw), 'the kernel keeps nothing between calls')
   },

@@ -9,7 +9,7 @@ import {
 import fc from 'fast-check'
 import { compressSync, uncompressSync } from 'lz4-napi'
 import { describe, expect, it } from 'vitest'
-import { createCompressor, createKernels, createTwinCompressor, lz4CompressBound } from '../src/index.ts'
+import { createCompressor, createKernels, createReferenceCompressor, lz4CompressBound } from '../src/index.ts'
 
 /** Random data from few distinct bytes and repeated pieces. It has matches of all lengths and distances, also overlapping ones. */
 const repetitive = fc
@@ -27,7 +27,7 @@ const data = fc.oneof(repetitive, fc.uint8Array({ maxLength: 2_000 }), repetitiv
 const acceleration = fc.oneof(fc.constant(1), fc.integer({ min: 1, max: 65_537 }))
 
 const implementations: readonly (readonly [name: string, create: () => Compressor])[] = [
-  ['twin', createTwinCompressor],
+  ['reference', createReferenceCompressor],
   ['kernel', createCompressor],
 ]
 
@@ -99,10 +99,10 @@ describe.each(implementations)('LZ4 blocks by %s', (_name, create) => {
 describe('LZ4 kernels', () => {
   it('produce the same blocks as the reference implementation, at every acceleration', () => {
     const kernel = createCompressor()
-    const twin = createTwinCompressor()
+    const reference = createReferenceCompressor()
     fc.assert(
       fc.property(data, acceleration, (raw, speed) => {
-        expect(toHex(kernel.compress(raw, speed))).toBe(toHex(twin.compress(raw, speed)))
+        expect(toHex(kernel.compress(raw, speed))).toBe(toHex(reference.compress(raw, speed)))
       }),
       { numRuns: 1_000 },
     )
@@ -110,15 +110,15 @@ describe('LZ4 kernels', () => {
 
   it('report the same fault as the reference implementation for corrupt blocks', () => {
     const kernel = createCompressor()
-    const twin = createTwinCompressor()
+    const reference = createReferenceCompressor()
     const change = fc.tuple(fc.nat(4_000), fc.oneof(fc.nat(255), fc.constantFrom(0, 1, 15, 0xf0, 0xff)))
     fc.assert(
       fc.property(data, fc.array(change, { maxLength: 4 }), fc.nat(4_000), (raw, changes, cut) => {
-        const block = twin.compress(raw)
+        const block = reference.compress(raw)
         for (const [at, value] of changes) block[at % block.length] = value
         const input = cut % 3 === 0 ? block.subarray(0, cut) : block
         const outcome = (compressor: Compressor) => outcomeOf(() => toHex(compressor.decompress(input, raw.length)))
-        expect(outcome(kernel)).toEqual(outcome(twin))
+        expect(outcome(kernel)).toEqual(outcome(reference))
       }),
       { numRuns: 2_000 },
     )
@@ -129,10 +129,10 @@ describe('LZ4 kernels', () => {
     kernels.reserveArena(16_384)
     const source = kernels.arenaStart
     const target = source + 8_192
-    const twin = createTwinCompressor()
+    const reference = createReferenceCompressor()
     fc.assert(
       fc.property(data, fc.nat(4_000), fc.nat(255), fc.nat(2_000), (raw, at, value, rawLength) => {
-        const block = twin.compress(raw.subarray(0, 2_000))
+        const block = reference.compress(raw.subarray(0, 2_000))
         block[at % block.length] = value
         const view = kernels.view()
         view.fill(0xa5, source)
@@ -198,7 +198,7 @@ describe('LZ4 kernels', () => {
     // sixty.
     const length = 70_000_000
     const sample = fromHex('00010203'.repeat(10) + '61'.repeat(60))
-    const expected = toHex(createTwinCompressor().compress(sample))
+    const expected = toHex(createReferenceCompressor().compress(sample))
 
     const kernels = createKernels({ maxMemoryBytes: 256 * 1024 * 1024 })
     const target = kernels.arenaStart + length
@@ -213,15 +213,15 @@ describe('LZ4 kernels', () => {
 
     // The reference compares byte by byte, so it is fast only on data that does not repeat within the maximum
     // distance.
-    const twin = createTwinCompressor()
+    const reference = createReferenceCompressor()
     const noise = seededRandom(5)
     const long = new Uint8Array(length)
     for (let at = 0; at < 65_536; at++) long[at] = noise.uint32() & 0xff
     for (let at = 65_536; at < length; at *= 2) long.copyWithin(at, 0, at)
     const longTarget = new Uint8Array(lz4CompressBound(length))
     for (let call = 0; call < 32; call++) {
-      twin.compressInto(long, longTarget, 0, 65_537)
-      expect(toHex(twin.compress(sample))).toBe(expected)
+      reference.compressInto(long, longTarget, 0, 65_537)
+      expect(toHex(reference.compress(sample))).toBe(expected)
     }
   })
 })

@@ -24,7 +24,7 @@ function byKernel(input: Uint8Array): Uint8Array | { readonly offset: number; re
 
 export const memcomparableTarget: FuzzTarget<DecodedBytes> = {
   name: 'wasm/memcomparable',
-  refusals: [MemcomparableError],
+  expectedErrors: [MemcomparableError],
   maxInputBytes,
   seeds: () => [0, 1, 7, 8, 9, 16, 63].map((length) => encodeBytes(Uint8Array.from({ length }, (_, at) => at * 37))),
   decode(input) {

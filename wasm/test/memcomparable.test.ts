@@ -53,7 +53,7 @@ function kernelCodec(): Codec {
 }
 
 const codecs: readonly (readonly [name: string, create: () => Codec])[] = [
-  ['twin', () => ({ encode: encodeBytes, decode: decodeBytes, compare: compareBytes })],
+  ['reference', () => ({ encode: encodeBytes, decode: decodeBytes, compare: compareBytes })],
   ['kernel', kernelCodec],
 ]
 

@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import type { Bench, BenchContext } from '../bench.ts'
 import { topOfProfile } from '../kv/cpu-profile.ts'
 import { buildDriver, type DriveResult } from '../kv/driver.ts'
-import { hasProgram } from '../kv/process.ts'
+import { hasCommand } from '../kv/process.ts'
 import { type ServerUnderTest, startStrata } from '../kv/servers.ts'
 import { median } from '../raft-engine/comparison.ts'
-import { inOrderOfRound } from '../rounds.ts'
+import { rotateForRound } from '../rounds.ts'
 
 const valueBytes = 256
 const callerCounts = [4, 128]
@@ -46,7 +46,7 @@ async function run(context: BenchContext): Promise<void> {
     durationMs: quick ? 200 : 2_000,
   }
   report.begin({ ...setting, durability: 'every write synced before it is acknowledged, on both sides' })
-  if (!(await hasProgram('go', 'version'))) {
+  if (!(await hasCommand('go', 'version'))) {
     report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
     return
   }
@@ -74,12 +74,12 @@ async function start(
   { impl, config }: (typeof sides)[number],
   profileDirectory: string | undefined,
 ): Promise<Side> {
-  const place = join(directory, impl)
-  mkdirSync(place)
-  const configPath = join(place, 'node.toml')
+  const serverDirectory = join(directory, impl)
+  mkdirSync(serverDirectory)
+  const configPath = join(serverDirectory, 'node.toml')
   writeFileSync(configPath, config)
   const profile = profileDirectory === undefined ? {} : { profileDirectory: join(profileDirectory, impl) }
-  const server = await startStrata(place, { configPath, ...profile })
+  const server = await startStrata(serverDirectory, { configPath, ...profile })
   return { ...server, impl, ...(impl === 'v2' && { apiVersion: 2 }) }
 }
 
@@ -105,7 +105,7 @@ async function compare(
     const results = new Map<string, DriveResult[]>()
     for (let round = 0; round < roundCount; round++) {
       for (const callerCount of callerCounts) {
-        for (const side of inOrderOfRound(started, round)) {
+        for (const side of rotateForRound(started, round)) {
           const result = await driver.drive(side, { ...common, operation: name, callerCount, seed: seed + round })
           const key = `${callerCount}/${side.impl}`
           results.set(key, [...(results.get(key) ?? []), result])

@@ -2,12 +2,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Bench, BenchContext } from '../bench.ts'
-import { hasProgram } from '../kv/process.ts'
+import { hasCommand } from '../kv/process.ts'
 import { type ServerUnderTest, startEtcd, startStrata } from '../kv/servers.ts'
 import type { Report } from '../report.ts'
-import { inOrderOfRound } from '../rounds.ts'
+import { rotateForRound } from '../rounds.ts'
 import { measureIdle } from './idle-stream.ts'
-import { callerCount, lagsAtHalfLoad, quantile, rowsPerSecond, rowsPerWrite, type Turn, valueBytes } from './turns.ts'
+import { callerCount, lagsAtHalfLoad, quantile, rowsPerSecond, rowsPerWrite, type Trial, valueBytes } from './trials.ts'
 import { measureWriters } from './writers-cost.ts'
 
 /** CDC throughput and lag, compared with etcd's watch on the same writes, and the overhead of a subscriber. */
@@ -15,7 +15,7 @@ export const changesBench: Bench = {
   name: 'changes',
   summary:
     'change data capture: rows per second and lag from acknowledgement to consumer, against etcd’s watch; subscriber overhead',
-  isDivisible: true,
+  hasParts: true,
   run,
 }
 
@@ -40,19 +40,19 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
     const profileDirectory = process.env.STRATA_BENCH_PROFILE
     const store = await startStrata(join(directory, 'data'), { configPath, profileDirectory })
     servers.push(store)
-    const turns = Array.from(
+    const trials = Array.from(
       { length: roundCount },
-      (_, round): Turn => ({ seed: seed + round, durationMs, directory }),
+      (_, round): Trial => ({ seed: seed + round, durationMs, directory }),
     )
     if (wants('changes-throughput') || wants('changes-lag')) {
-      if (await hasProgram('etcd', '--version')) servers.push(await startEtcd(join(directory, 'data')))
+      if (await hasCommand('etcd', '--version')) servers.push(await startEtcd(join(directory, 'data')))
       else report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
     }
-    if (wants('changes-throughput')) await measureThroughput(servers, turns, report)
-    if (wants('changes-lag')) await measureLag(servers, turns, report)
-    if (wants('changes-writers')) await measureWriters(store, turns, report)
+    if (wants('changes-throughput')) await measureThroughput(servers, trials, report)
+    if (wants('changes-lag')) await measureLag(servers, trials, report)
+    if (wants('changes-writers')) await measureWriters(store, trials, report)
     if (wants('changes-idle')) {
-      await measureIdle(turns[0]!, { configPath, regionCount: quick ? 100 : 3000, seconds: quick ? 1 : 20 }, report)
+      await measureIdle(trials[0]!, { configPath, regionCount: quick ? 100 : 3000, seconds: quick ? 1 : 20 }, report)
     }
     report.note(
       'Writer, consumer and server share the cores of this machine. Writer and consumer are Node, on both sides.',
@@ -65,38 +65,47 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
 
 async function measureThroughput(
   servers: readonly ServerUnderTest[],
-  turns: readonly Turn[],
+  trials: readonly Trial[],
   report: Report,
 ): Promise<void> {
   const live = new Samples(servers)
   const catchUp = new Samples(servers)
-  for (const [round, turn] of turns.entries()) {
-    for (const server of inOrderOfRound(servers, round)) {
-      const rows = await rowsPerSecond(server, turn)
+  for (const [round, trial] of trials.entries()) {
+    for (const server of rotateForRound(servers, round)) {
+      const rows = await rowsPerSecond(server, trial)
       live.add(server, [rows.live])
       catchUp.add(server, [rows.catchUp])
     }
   }
-  live.tell(report, { name: 'changes-throughput', part: 0.5, unit: 'rows/s', better: 'higher' })
-  catchUp.tell(report, { name: 'changes-throughput/catch-up', part: 0.5, unit: 'rows/s', better: 'higher' })
+  live.reportResults(report, { name: 'changes-throughput', fraction: 0.5, unit: 'rows/s', better: 'higher' })
+  catchUp.reportResults(report, {
+    name: 'changes-throughput/catch-up',
+    fraction: 0.5,
+    unit: 'rows/s',
+    better: 'higher',
+  })
 }
 
-async function measureLag(servers: readonly ServerUnderTest[], turns: readonly Turn[], report: Report): Promise<void> {
+async function measureLag(
+  servers: readonly ServerUnderTest[],
+  trials: readonly Trial[],
+  report: Report,
+): Promise<void> {
   const lags = new Samples(servers)
-  for (const [round, turn] of turns.entries()) {
-    for (const server of inOrderOfRound(servers, round)) lags.add(server, await lagsAtHalfLoad(server, turn))
+  for (const [round, trial] of trials.entries()) {
+    for (const server of rotateForRound(servers, round)) lags.add(server, await lagsAtHalfLoad(server, trial))
   }
-  lags.tell(report, { name: 'changes-lag/p50', part: 0.5, unit: 'ms', better: 'lower' })
-  lags.tell(report, { name: 'changes-lag', part: 0.99, unit: 'ms', better: 'lower' })
+  lags.reportResults(report, { name: 'changes-lag/p50', fraction: 0.5, unit: 'ms', better: 'lower' })
+  lags.reportResults(report, { name: 'changes-lag', fraction: 0.99, unit: 'ms', better: 'lower' })
   report.note(
     'changes-lag: p99 from the acknowledgement of a write to the consumer, at half of the server’s maximum write rate.',
   )
 }
 
-interface Told {
+interface ResultSpec {
   readonly name: string
   /** The quantile of the samples to report. */
-  readonly part: number
+  readonly fraction: number
   readonly unit: string
   readonly better: 'higher' | 'lower'
 }
@@ -115,11 +124,11 @@ class Samples {
   }
 
   /** Our server is the first one. */
-  tell(report: Report, { name, part, unit, better }: Told): void {
-    const told = [...this.#values].map(([impl, values]) => ({ impl, value: quantile(values, part) }))
-    for (const { impl, value } of told) report.measure({ case: name, impl, value, unit, better })
-    for (const { impl, value } of told.slice(1)) {
-      if (value > 0) report.ratio({ case: name, ratio: told[0]!.value / value, against: impl, better })
+  reportResults(report: Report, { name, fraction, unit, better }: ResultSpec): void {
+    const results = [...this.#values].map(([impl, values]) => ({ impl, value: quantile(values, fraction) }))
+    for (const { impl, value } of results) report.measure({ case: name, impl, value, unit, better })
+    for (const { impl, value } of results.slice(1)) {
+      if (value > 0) report.ratio({ case: name, ratio: results[0]!.value / value, against: impl, better })
     }
   }
 }

@@ -5,12 +5,12 @@ import { regionKey, splitRegions } from '@stratakv/conformance'
 import { startStrata } from '../kv/servers.ts'
 import type { Report } from '../report.ts'
 import { cpuMs } from './cpu-time.ts'
-import { countRows, type Turn } from './turns.ts'
+import { countRows, type Trial } from './trials.ts'
 import { openWatchedStore } from './watched-store.ts'
 
 /** The CPU time of a store with many regions and no writes: without a subscriber, and with one that follows all regions. */
 export async function measureIdle(
-  { directory }: Turn,
+  { directory }: Trial,
   { configPath, regionCount, seconds }: { configPath: string; regionCount: number; seconds: number },
   report: Report,
 ): Promise<void> {
@@ -18,10 +18,10 @@ export async function measureIdle(
   mkdirSync(data)
   const server = await startStrata(data, { configPath, profileDirectory: process.env.STRATA_BENCH_PROFILE })
   try {
-    const borders = Array.from({ length: regionCount - 1 }, (_, at) => String(at).padStart(8, '0'))
+    const splitKeys = Array.from({ length: regionCount - 1 }, (_, at) => String(at).padStart(8, '0'))
     await splitRegions(
       server.address,
-      borders.map((key) => regionKey({ version: 'v2' }, 'raw', 0, key)),
+      splitKeys.map((key) => regionKey({ version: 'v2' }, 'raw', 0, key)),
     )
     const percent = async (pid: number) => {
       // Let the background work of the splits, or of the incremental scans, finish.

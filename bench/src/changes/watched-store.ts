@@ -12,7 +12,7 @@ export interface Pair {
 /** A position in a store's history: a timestamp, or etcd's revision. */
 export type Position = bigint
 
-export interface Following {
+export interface Subscription {
   /** Resolves when the subscription is live and has no older changes left to scan. */
   readonly live: Promise<void>
   stop(): Promise<void>
@@ -25,7 +25,7 @@ export interface WatchedStore {
   /** Writes the pairs together, and resolves when the write is synced. */
   write(pairs: readonly Pair[]): Promise<void>
   /** Calls `onKeys` with the keys that were written after `from`, in the order of the writes. */
-  follow(from: Position, onKeys: (keys: readonly Uint8Array[]) => void): Following
+  subscribe(from: Position, onKeys: (keys: readonly Uint8Array[]) => void): Subscription
   close(): Promise<void>
 }
 
@@ -53,7 +53,7 @@ async function openStrata(address: string, kind: WriteKind): Promise<WatchedStor
         })
       }
     },
-    follow(from, onKeys) {
+    subscribe(from, onKeys) {
       const batches = client.changes({ from, kind }).batches()[Symbol.asyncIterator]()
       let begin = () => {}
       const live = new Promise<void>((resolve) => {
@@ -84,8 +84,8 @@ async function openEtcd(address: string): Promise<WatchedStore> {
   const everything = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) }
   return {
     async position() {
-      const answer = await rpc.unary(address, etcdKvMethods.txn, TxnRequest.create())
-      return BigInt(answer.header?.revision ?? 0)
+      const response = await rpc.unary(address, etcdKvMethods.txn, TxnRequest.create())
+      return BigInt(response.header?.revision ?? 0)
     },
     async write(pairs) {
       const success = pairs.map((pair) => {
@@ -93,7 +93,7 @@ async function openEtcd(address: string): Promise<WatchedStore> {
       })
       await rpc.unary(address, etcdKvMethods.txn, TxnRequest.create({ success }))
     },
-    follow(from, onKeys) {
+    subscribe(from, onKeys) {
       const call = rpc.stream(address, etcdWatchMethods.watch)
       const ended = new Promise<void>((resolve) => {
         call.onEnd(() => resolve())

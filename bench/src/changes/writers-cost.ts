@@ -1,8 +1,8 @@
 import type { SingleServer } from '../kv/servers.ts'
 import type { Report } from '../report.ts'
-import { inOrderOfRound } from '../rounds.ts'
+import { rotateForRound } from '../rounds.ts'
 import { cpuMs } from './cpu-time.ts'
-import { countRows, quantile, type Turn, write } from './turns.ts'
+import { countRows, quantile, type Trial, write } from './trials.ts'
 import { openWatchedStore, type WriteKind } from './watched-store.ts'
 
 interface Sample {
@@ -15,20 +15,20 @@ interface Sample {
  * Measures single-row writes with and without a subscriber. The store's CPU time shows the subscriber's cost.
  * Throughput is less meaningful, because the consumer shares the same cores.
  */
-export async function measureWriters(server: SingleServer, turns: readonly Turn[], report: Report): Promise<void> {
+export async function measureWriters(server: SingleServer, trials: readonly Trial[], report: Report): Promise<void> {
   for (const kind of ['raw', 'txn'] as const) {
     const samples: Record<'alone' | 'subscribed', Sample[]> = { alone: [], subscribed: [] }
-    for (const [round, turn] of turns.entries()) {
-      for (const side of inOrderOfRound(['alone', 'subscribed'] as const, round)) {
-        samples[side].push(await (side === 'alone' ? writeAlone : writeSubscribed)(server, turn, kind))
+    for (const [round, trial] of trials.entries()) {
+      for (const side of rotateForRound(['alone', 'subscribed'] as const, round)) {
+        samples[side].push(await (side === 'alone' ? writeAlone : writeSubscribed)(server, trial, kind))
       }
     }
     const name = `changes-writers/${kind === 'raw' ? 'raw-put' : 'txn'}`
-    const told = [
+    const results = [
       ['', 'writesPerSecond', 'writes/s', 'higher'],
       ['/cpu', 'cpuMicrosPerWrite', 'µs/write', 'lower'],
     ] as const
-    for (const [suffix, field, unit, better] of told) {
+    for (const [suffix, field, unit, better] of results) {
       const [alone, subscribed] = [samples.alone, samples.subscribed].map((side) => {
         return quantile(
           side.map((sample) => sample[field]),
@@ -43,19 +43,19 @@ export async function measureWriters(server: SingleServer, turns: readonly Turn[
   }
 }
 
-async function writeAlone(server: SingleServer, turn: Turn, kind: WriteKind): Promise<Sample> {
+async function writeAlone(server: SingleServer, trial: Trial, kind: WriteKind): Promise<Sample> {
   const cpuBeforeMs = cpuMs(server.pid)
-  const { writesPerSecond, acknowledgedAtMs } = await write(server, turn, { rowsPerWrite: 1, rate: 0, kind })
+  const { writesPerSecond, acknowledgedAtMs } = await write(server, trial, { rowsPerWrite: 1, rate: 0, kind })
   return { writesPerSecond, cpuMicrosPerWrite: ((cpuMs(server.pid) - cpuBeforeMs) * 1000) / acknowledgedAtMs.length }
 }
 
-async function writeSubscribed(server: SingleServer, turn: Turn, kind: WriteKind): Promise<Sample> {
+async function writeSubscribed(server: SingleServer, trial: Trial, kind: WriteKind): Promise<Sample> {
   const store = await openWatchedStore(server.target, server.address, kind)
   try {
     const consumer = countRows(store, await store.position())
     await consumer.live
     const cpuBeforeMs = cpuMs(server.pid)
-    const { writesPerSecond, acknowledgedAtMs } = await write(server, turn, { rowsPerWrite: 1, rate: 0, kind })
+    const { writesPerSecond, acknowledgedAtMs } = await write(server, trial, { rowsPerWrite: 1, rate: 0, kind })
     await consumer.reached(acknowledgedAtMs.length)
     const cpuMicrosPerWrite = ((cpuMs(server.pid) - cpuBeforeMs) * 1000) / acknowledgedAtMs.length
     await consumer.stop()

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Bench, BenchContext } from '../bench.ts'
 import { buildDriver, type DriveResult, type Driver } from '../kv/driver.ts'
-import { hasProgram, runProgram } from '../kv/process.ts'
+import { hasCommand, runCommand } from '../kv/process.ts'
 import { type ServerUnderTest, startStrata } from '../kv/servers.ts'
 import type { Report } from '../report.ts'
 import type { Operation } from './operations.ts'
@@ -65,7 +65,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
   })
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-client-'))
   try {
-    const hasGo = await hasProgram('go', 'version')
+    const hasGo = await hasCommand('go', 'version')
     if (!hasGo) report.note('No baseline: client-go needs `go`, which is not on this machine.')
     const goDriver = hasGo ? await buildDriver(directory) : undefined
     for (const each of cases) {
@@ -106,10 +106,10 @@ async function compare(each: Case, setting: Setting): Promise<void> {
     await server.stop()
   }
   for (const [index, callerCount] of callerCounts.entries())
-    tell(report, `${each.name}/${callerCount}`, results[index]!)
+    reportResults(report, `${each.name}/${callerCount}`, results[index]!)
 }
 
-interface Turn {
+interface Trial {
   readonly operation: Operation
   readonly callerCount: number
   readonly seed: number
@@ -117,7 +117,7 @@ interface Turn {
 
 async function driveOnce(
   side: Side,
-  { operation, callerCount, seed }: Turn,
+  { operation, callerCount, seed }: Trial,
   setting: Setting & { readonly server: ServerUnderTest },
 ): Promise<DriveResult> {
   const { durationMs, warmupMs, recordCount, server, directory } = setting
@@ -125,7 +125,7 @@ async function driveOnce(
   const common = { callerCount, durationMs, warmupMs: isLoad ? 0 : warmupMs, recordCount, valueBytes, seed }
   if (side === 'client-go') return setting.goDriver!.drive(server, { ...common, operation })
   const target = side === 'grpc' ? ['--address', server.address] : ['--data-dir', join(directory, 'in-process')]
-  const output = await runProgram(
+  const output = await runCommand(
     process.execPath,
     [
       fileURLToPath(new URL('./client-driver.js', import.meta.url)),
@@ -139,11 +139,11 @@ async function driveOnce(
   return JSON.parse(output) as DriveResult
 }
 
-function tell(report: Report, name: string, results: ReadonlyMap<Side, readonly DriveResult[]>): void {
-  const medianOf = (side: Side, figure: (result: DriveResult) => number): number => {
+function reportResults(report: Report, name: string, results: ReadonlyMap<Side, readonly DriveResult[]>): void {
+  const medianOf = (side: Side, metric: (result: DriveResult) => number): number => {
     const values = results
       .get(side)!
-      .map(figure)
+      .map(metric)
       .sort((left, right) => left - right)
     return values[Math.floor(values.length / 2)]!
   }

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { below, type File, type FileSystem, type Random } from '@stratakv/core'
+import { type File, type FileSystem, type Random, randomBelow } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { type NativeBackend, NativeUnavailableError, openNativeFileSystem } from '@stratakv/file-io-native'
 import { seededRandom } from '@stratakv/testkit'
@@ -17,7 +17,7 @@ const sizes = [
   ['4KiB', 4 * 1024],
   ['64KiB', 64 * 1024],
 ] as const
-const surroundings = ['alone', 'beside-zlib'] as const
+const scenarios = ['alone', 'beside-zlib'] as const
 /** Concurrent deflates: one per libuv thread. */
 const deflateCount = 4
 
@@ -44,12 +44,12 @@ export const fileIoBench: Bench = {
 
 async function run({ quick, report, seed }: BenchContext): Promise<void> {
   const roundCount = quick ? 2 : 21
-  const turnMs = quick ? 60 : 300
+  const trialMs = quick ? 60 : 300
   report.begin({
     fileBytes,
     writeBytes: sizes.map(([, sizeBytes]) => sizeBytes),
     roundCount,
-    turnMs,
+    turnMs: trialMs,
     writers: 1,
     file: 'fully written and synced first, then overwritten sequentially',
     durability: 'writeAt(..., "data") on every side: the write, then fdatasync',
@@ -69,10 +69,10 @@ async function run({ quick, report, seed }: BenchContext): Promise<void> {
     }
     const fs = createNodeFileSystem()
     sides.push({ impl: 'node', fs, file: await filledFile(fs, join(directory, 'node')), end: async () => {} })
-    for (const surrounding of surroundings) {
+    for (const scenario of scenarios) {
       for (const [label, sizeBytes] of sizes) {
-        const samples = await measure(sides, { surrounding, sizeBytes, roundCount, turnMs, random })
-        reportCase({ report, name: `${label}/${surrounding}`, sides, samples })
+        const samples = await measure(sides, { scenario, sizeBytes, roundCount, trialMs, random })
+        reportCase({ report, name: `${label}/${scenario}`, sides, samples })
       }
     }
     for (const { impl, fs: used } of sides) {
@@ -105,26 +105,26 @@ async function filledFile(fs: FileSystem, path: string): Promise<File> {
   return file
 }
 
-interface Circumstances {
-  readonly surrounding: (typeof surroundings)[number]
+interface MeasureOptions {
+  readonly scenario: (typeof scenarios)[number]
   readonly sizeBytes: number
   readonly roundCount: number
-  readonly turnMs: number
+  readonly trialMs: number
   readonly random: Random
 }
 
 /** Runs one trial per backend and round, in random order, so that machine or disk drift affects all of them. */
-async function measure(sides: readonly Side[], circumstances: Circumstances): Promise<Map<string, Samples>> {
-  const { surrounding, sizeBytes, roundCount, turnMs, random } = circumstances
+async function measure(sides: readonly Side[], options: MeasureOptions): Promise<Map<string, Samples>> {
+  const { scenario, sizeBytes, roundCount, trialMs, random } = options
   const samples = new Map(sides.map(({ impl }) => [impl, { latenciesMs: [], mibPerSecond: [] } as Samples]))
-  const data = Uint8Array.from({ length: sizeBytes }, () => below(random, 256))
-  const busy: BusyPool | undefined = surrounding === 'beside-zlib' ? keepPoolBusy(deflateCount) : undefined
+  const data = Uint8Array.from({ length: sizeBytes }, () => randomBelow(random, 256))
+  const busy: BusyPool | undefined = scenario === 'beside-zlib' ? keepPoolBusy(deflateCount) : undefined
   try {
     // Warm up the JIT and the threads with an unmeasured trial.
-    for (const side of sides) await turn(side, data, turnMs / 4)
+    for (const side of sides) await trial(side, data, trialMs / 4)
     for (let round = 0; round < roundCount; round++) {
       for (const side of shuffled(sides, random)) {
-        const latenciesMs = await turn(side, data, turnMs)
+        const latenciesMs = await trial(side, data, trialMs)
         const { latenciesMs: all, mibPerSecond } = samples.get(side.impl)!
         const spentMs = latenciesMs.reduce((sum, each) => sum + each, 0)
         mibPerSecond.push((latenciesMs.length * sizeBytes * 1000) / spentMs / 2 ** 20)
@@ -138,9 +138,9 @@ async function measure(sides: readonly Side[], circumstances: Circumstances): Pr
 }
 
 /** Writes sequentially for the given time. @returns the latency of each write */
-async function turn({ file }: Side, data: Uint8Array, turnMs: number): Promise<number[]> {
+async function trial({ file }: Side, data: Uint8Array, trialMs: number): Promise<number[]> {
   const latenciesMs: number[] = []
-  const end = process.hrtime.bigint() + BigInt(Math.round(turnMs * 1e6))
+  const end = process.hrtime.bigint() + BigInt(Math.round(trialMs * 1e6))
   let at = 0
   for (let start = process.hrtime.bigint(); start < end; ) {
     await file.writeAt([data], at, 'data')
@@ -161,34 +161,34 @@ interface Reported {
 
 /** Reports ratios relative to `native`. Without it, only the results of `node` are reported. */
 function reportCase({ report, name, sides, samples }: Reported): void {
-  const figures = [
-    { figure: 'p50', unit: 'ms', better: 'lower', of: ({ latenciesMs }: Samples) => quantile(latenciesMs, 0.5) },
-    { figure: 'p99', unit: 'ms', better: 'lower', of: ({ latenciesMs }: Samples) => quantile(latenciesMs, 0.99) },
-    { figure: 'throughput', unit: 'MiB/s', better: 'higher', of: (each: Samples) => quantile(each.mibPerSecond, 0.5) },
+  const metrics = [
+    { metric: 'p50', unit: 'ms', better: 'lower', of: ({ latenciesMs }: Samples) => quantile(latenciesMs, 0.5) },
+    { metric: 'p99', unit: 'ms', better: 'lower', of: ({ latenciesMs }: Samples) => quantile(latenciesMs, 0.99) },
+    { metric: 'throughput', unit: 'MiB/s', better: 'higher', of: (each: Samples) => quantile(each.mibPerSecond, 0.5) },
   ] as const
-  for (const { figure, unit, better, of } of figures) {
+  for (const { metric, unit, better, of } of metrics) {
     const values = new Map(sides.map(({ impl }) => [impl, of(samples.get(impl)!)]))
     for (const [impl, value] of values) {
       const shown = { writes: String(samples.get(impl)!.latenciesMs.length) }
-      report.measure({ case: `${figure}/${name}`, impl, value, unit, better, shown })
+      report.measure({ case: `${metric}/${name}`, impl, value, unit, better, shown })
     }
     const ours = values.get('native')
     if (ours === undefined) continue
     for (const [impl, value] of values) {
-      if (impl !== 'native') report.ratio({ case: `${figure}/${name}`, ratio: ours / value, against: impl, better })
+      if (impl !== 'native') report.ratio({ case: `${metric}/${name}`, ratio: ours / value, against: impl, better })
     }
   }
 }
 
-function quantile(values: readonly number[], share: number): number {
+function quantile(values: readonly number[], fraction: number): number {
   const sorted = values.toSorted((left, right) => left - right)
-  return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))]!
+  return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * fraction))]!
 }
 
 function shuffled<Item>(items: readonly Item[], random: Random): Item[] {
   const order = [...items]
   for (let last = order.length - 1; last > 0; last--) {
-    const drawn = below(random, last + 1)
+    const drawn = randomBelow(random, last + 1)
     const moved = order[last]!
     order[last] = order[drawn]!
     order[drawn] = moved

@@ -25,7 +25,7 @@ const cases = {
 type Case = keyof typeof cases
 
 /** A file with many dependents and many dependencies. */
-const changedFile = 'packages/raftstore/src/peer/lease.ts'
+const changedFile = 'packages/raftstore/src/replica/replica.ts'
 /** The oldest commits build for minutes before they start. */
 const maxStartMs = 600_000
 
@@ -67,7 +67,7 @@ async function run({ report, quick, against }: BenchContext): Promise<void> {
     if (ours === undefined || theirs === undefined) continue
     report.ratio({ case: name, ratio: ours / theirs, against: against!, better: 'lower' })
   }
-  for (const [name, says] of Object.entries(cases)) report.note(`${name}: ${says}.`)
+  for (const [name, description] of Object.entries(cases)) report.note(`${name}: ${description}.`)
 }
 
 /** @param extent the last step to run; later steps take longer */
@@ -87,7 +87,7 @@ async function measure(
   for (const name of ['start-to-answer', 'start-again'] as const) {
     let stop = async (): Promise<void> => {}
     await time(name, async () => {
-      stop = await startAndAsk(clone)
+      stop = await startAndQuery(clone)
     })
     await stop()
   }
@@ -101,7 +101,7 @@ async function measure(
 }
 
 /** @returns a function that stops the node */
-async function startAndAsk(clone: Clone): Promise<() => Promise<void>> {
+async function startAndQuery(clone: Clone): Promise<() => Promise<void>> {
   const anyPort = '127.0.0.1:0'
   const flags = [
     '--addr',
@@ -117,7 +117,7 @@ async function startAndAsk(clone: Clone): Promise<() => Promise<void>> {
     command: 'env',
     args: [...withoutNpm(), 'npm', 'start', '--', ...flags],
     cwd: clone.directory,
-    readyText: 'Ctrl-C stops it',
+    readyText: 'Ctrl-C',
     maxReadyMs: maxStartMs,
     isGroup: true,
   })

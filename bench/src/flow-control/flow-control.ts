@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { KiB, MiB, sleep, systemClock } from '@stratakv/core'
 import type { Bench, BenchContext } from '../bench.ts'
-import { hasProgram } from '../kv/process.ts'
+import { hasCommand } from '../kv/process.ts'
 import { type StrataCluster, startStrataCluster } from '../raft/clusters.ts'
 import { buildSlowDisk } from '../raft-engine/slow-disk.ts'
 import type { Better } from '../report.ts'
@@ -28,7 +28,7 @@ const loads = [
   { name: '2x', factor: 2 },
 ] as const
 
-const storeCountDefault = 3
+const defaultStoreCount = 3
 
 /**
  * A small, slow disk, for which stores choose 4 MiB memtables. Write stalls depend on the number of memtables, not
@@ -44,10 +44,10 @@ const valueBytes = KiB(16)
 const recordCount = 4096
 
 /** Number of level-0 files that triggers a compaction in LevelDB. */
-const mergedFileCount = 4
+const level0CompactionTrigger = 4
 /** A store that still writes to the engine fills a memtable more often than this. */
-const quietMs = 15_000
-const maxRestMs = 600_000
+const idleMs = 15_000
+const maxIdleWaitMs = 600_000
 
 const chartFile = fileURLToPath(new URL('../../../docs/flow-control.svg', import.meta.url))
 
@@ -63,14 +63,14 @@ interface SideResult extends Timeline {
   readonly level0Files: readonly number[]
 }
 
-interface Figure {
+interface Metric {
   readonly name: string
   readonly unit: string
   readonly better: Better
   readonly of: (result: SideResult) => number
 }
 
-const figures: readonly Figure[] = [
+const metrics: readonly Metric[] = [
   { name: 'p99', unit: 'ms', better: 'lower', of: ({ p99Ms }) => p99Ms },
   { name: 'p999', unit: 'ms', better: 'lower', of: ({ p999Ms }) => p999Ms },
   { name: 'longest-gap', unit: 'ms', better: 'lower', of: ({ longestGapMs }) => longestGapMs },
@@ -86,8 +86,9 @@ const figures: readonly Figure[] = [
 /** Measures what clients see when they write more than compaction can keep up with. */
 export const flowControlBench: Bench = {
   name: 'flow-control',
-  summary: 'More writes than compaction sustains: flow control against the write stalls of the engine, three replicas each',
-  isDivisible: true,
+  summary:
+    'More writes than compaction sustains: flow control against the write stalls of the engine, three replicas each',
+  hasParts: true,
   run,
 }
 
@@ -101,7 +102,7 @@ async function run(context: BenchContext): Promise<void> {
     ? { fill: 1, sustained: 1, warmup: 1, load: 2 }
     : { fill: 90, sustained: 120, warmup: 60, load: 300 }
   // Nine stores take most of a quick run to start.
-  const storeCount = quick ? 1 : storeCountDefault
+  const storeCount = quick ? 1 : defaultStoreCount
   report.begin({
     storeCount,
     tableBytesPerSecond,
@@ -113,7 +114,7 @@ async function run(context: BenchContext): Promise<void> {
     sides: chosenSides.map(({ impl }) => impl),
     durability: 'a write is synced by a majority before it is acknowledged',
   })
-  if (!(await hasProgram('go', 'version'))) {
+  if (!(await hasCommand('go', 'version'))) {
     report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
     return
   }
@@ -127,9 +128,9 @@ async function run(context: BenchContext): Promise<void> {
     }
     const drive = await buildTimelineDriver(directory)
     for (const { impl, config } of chosenSides) {
-      const place = join(directory, impl)
-      mkdirSync(place)
-      const cluster = await startStrataCluster(place, storeCount, {
+      const serverDirectory = join(directory, impl)
+      mkdirSync(serverDirectory)
+      const cluster = await startStrataCluster(serverDirectory, storeCount, {
         storeEnv: slowDisk.limitTables(tableBytesPerSecond, diskBytes),
         // With leader balancing off, every leader change is an election.
         config: `[schedule]\nleader-schedule-limit = 0\n[storage.flow-control]\n${config}\n`,
@@ -145,13 +146,13 @@ async function run(context: BenchContext): Promise<void> {
     })
     report.note(`Compaction sustains ${sustained.toFixed(0)} writes per second.`)
     for (const { name, factor } of chosenLoads) {
-      if (!quick) await Promise.all(running.map(({ cluster }) => awaitRest(cluster)))
+      if (!quick) await Promise.all(running.map(({ cluster }) => waitForIdle(cluster)))
       const load = { ...common, warmupSeconds: times.warmup, seconds: times.load }
       const busyShare = busyShareOfCores()
       const results = await Promise.all(
         running.map((side) => measure(side, drive, { ...load, writesPerSecond: sustained * factor })),
       )
-      tell(context, name, results)
+      reportResults(context, name, results)
       report.note(`${name}: the cores of this machine were busy for ${(busyShare() * 100).toFixed(0)} % of the time.`)
       if (!quick && running.length === sides.length) writeFileSync(chartFile, chartOf(name, results))
     }
@@ -169,9 +170,9 @@ async function run(context: BenchContext): Promise<void> {
 /** Fills the LSM trees of all sides, and returns the write rate that the engine's own write stalls allow. */
 async function measureSustained(running: readonly Side[], drive: DriveTimeline, load: TimelineLoad): Promise<number> {
   const timelines = await Promise.all(running.map(({ cluster }) => drive(cluster.address, load)))
-  const braked = running.findIndex(({ impl }) => impl === 'off')
+  const baseline = running.findIndex(({ impl }) => impl === 'off')
   // A short run may complete no writes, and a rate of 0 would mean unthrottled.
-  return Math.max(1, writesPerSecond(timelines[Math.max(0, braked)]!))
+  return Math.max(1, writesPerSecond(timelines[Math.max(0, baseline)]!))
 }
 
 async function measure({ impl, cluster }: Side, drive: DriveTimeline, load: TimelineLoad): Promise<SideResult> {
@@ -189,23 +190,23 @@ function level0CountsOf({ dataDirectory }: StrataCluster['stores'][number]) {
 }
 
 /** Resolves when all stores have written what was left of the load before, and compaction has caught up. */
-async function awaitRest({ stores }: StrataCluster): Promise<void> {
+async function waitForIdle({ stores }: StrataCluster): Promise<void> {
   const clock = systemClock()
-  const end = clock.now() + maxRestMs
-  const isAtRest = () =>
+  const end = clock.now() + maxIdleWaitMs
+  const isIdle = () =>
     stores.every((store) => {
       const last = level0CountsOf(store).at(-1)
-      return last === undefined || (last.count < mergedFileCount && last.at < Date.now() - quietMs)
+      return last === undefined || (last.count < level0CompactionTrigger && last.at < Date.now() - idleMs)
     })
-  while (!isAtRest()) {
-    if (clock.now() > end) throw new Error(`compaction has not caught up within ${maxRestMs / 1000} s`)
+  while (!isIdle()) {
+    if (clock.now() > end) throw new Error(`compaction has not caught up within ${maxIdleWaitMs / 1000} s`)
     await sleep(clock, 1000)
   }
 }
 
-function tell({ report, quick }: BenchContext, load: string, results: readonly SideResult[]): void {
+function reportResults({ report, quick }: BenchContext, load: string, results: readonly SideResult[]): void {
   const ours = results.find(({ impl }) => impl === sides[0].impl)
-  for (const { name, unit, better, of } of figures) {
+  for (const { name, unit, better, of } of metrics) {
     const label = `${name}/${load}`
     for (const result of results) report.measure({ case: label, impl: result.impl, value: of(result), unit, better })
     if (ours === undefined) continue

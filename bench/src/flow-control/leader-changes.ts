@@ -20,8 +20,8 @@ export async function countLeaderChanges(pdAddress: string, until: Promise<unkno
   const leaders = new Map<number, number>()
   let changeCount = 0
   while (!isOver) {
-    const answer = await fetch(`http://${pdAddress}/pd/api/v1/regions`)
-    const { regions } = (await answer.json()) as RegionsJson
+    const response = await fetch(`http://${pdAddress}/pd/api/v1/regions`)
+    const { regions } = (await response.json()) as RegionsJson
     for (const { id, leader } of regions) {
       if (leader.store_id === undefined) continue
       if ((leaders.get(id) ?? leader.store_id) !== leader.store_id) changeCount++

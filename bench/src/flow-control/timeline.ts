@@ -1,5 +1,5 @@
 import { buildGoProgram } from '../kv/go-program.ts'
-import { runProgram } from '../kv/process.ts'
+import { runCommand } from '../kv/process.ts'
 
 /** One run of the driver. */
 export interface TimelineLoad {
@@ -16,7 +16,7 @@ export interface TimelineLoad {
 export interface TimelineSecond {
   /** Writes that succeeded in this second. */
   readonly written: number
-  /** Writes that were rejected in this second, because the store was busy. */
+  /** Writes that were rejected as busy in this second. The field names match the Go driver’s JSON. */
   readonly refused: number
   /** Latency of the writes that were due in this second. 0 if all of them were rejected. */
   readonly p99Ms: number
@@ -45,7 +45,7 @@ export type DriveTimeline = (address: string, load: TimelineLoad) => Promise<Tim
 
 /** @param directory the driver's working directory */
 export async function buildTimelineDriver(directory: string): Promise<DriveTimeline> {
-  const program = await buildGoProgram('./timeline')
+  const binary = await buildGoProgram('./timeline')
   return async (address, { writesPerSecond, warmupSeconds, seconds, recordCount, valueBytes, seed }) => {
     const flags = {
       address,
@@ -57,6 +57,6 @@ export async function buildTimelineDriver(directory: string): Promise<DriveTimel
       seed,
     }
     const args = Object.entries(flags).map(([name, value]) => `-${name}=${value}`)
-    return JSON.parse(await runProgram(program, args, directory)) as Timeline
+    return JSON.parse(await runCommand(binary, args, directory)) as Timeline
   }
 }

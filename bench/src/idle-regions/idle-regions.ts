@@ -14,9 +14,8 @@ import { type IdleStore, newNetwork, openIdleStore } from './idle-store.ts'
 /** The CPU and memory cost of idle regions. */
 export const idleRegionsBench: Bench = {
   name: 'idle-regions',
-  summary:
-    '10,000 idle regions: CPU, memory and the time to open a store; with one replica and with three',
-  isDivisible: true,
+  summary: '10,000 idle regions: CPU, memory and the time to open a store; with one replica and with three',
+  hasParts: true,
   run,
 }
 
@@ -32,11 +31,11 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
     if (!wants(name)) continue
     const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-idle-'))
     try {
-      const figures = await measure({ directory, replicaCount, regionCount, idleSeconds, tickMs, seed })
+      const metrics = await measure({ directory, replicaCount, regionCount, idleSeconds, tickMs, seed })
       const measured = [
-        ['cpu', figures.cpuPercent, '% of a core'],
-        ['memory', figures.bytesPerReplica / 1024, 'KiB/replica'],
-        ['open', figures.openedMs, 'ms'],
+        ['cpu', metrics.cpuPercent, '% of a core'],
+        ['memory', metrics.bytesPerReplica / 1024, 'KiB/replica'],
+        ['open', metrics.openedMs, 'ms'],
       ] as const
       for (const [what, value, unit] of measured) {
         report.measure({ case: `${name}/${what}`, impl: 'stratakv', value, unit, better: 'lower' })
@@ -45,9 +44,7 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
       rmSync(directory, { recursive: true, force: true })
     }
   }
-  report.note(
-    'CPU and open time are per store. The process runs one store per replica.',
-  )
+  report.note('CPU and open time are per store. The process runs one store per replica.')
   report.note('Memory is the growth of heap plus external memory from opening the stores, measured after a GC.')
 }
 

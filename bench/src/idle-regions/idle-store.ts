@@ -13,7 +13,7 @@ import { openLevelEngine } from '@stratakv/level-engine'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { joinCluster, RaftStore, StoreMessages } from '@stratakv/raftstore'
 import { completeConfig, raftStoreOptions } from '@stratakv/server'
-import { createTwinChecksum } from '@stratakv/wasm'
+import { createReferenceChecksum } from '@stratakv/wasm'
 import { storeAt } from '../placement-driver.ts'
 
 /** An on-disk store, set up as in a node, that receives no requests. */
@@ -32,7 +32,7 @@ export interface IdleStoreDeps {
   readonly tickMs: number
 }
 
-export const clock = systemClock()
+const clock = systemClock()
 
 export function newNetwork(): InProcessNetwork {
   return new InProcessNetwork({ clock }, { maxQueueCount: 1_000_000 })
@@ -49,7 +49,7 @@ export async function openIdleStore(deps: IdleStoreDeps, address: string): Promi
   const transport: Transport = network.connect(storeId)
   const messages = new StoreMessages(transport)
   const store = await RaftStore.open(
-    { engine, logEngine, fileSystem, checksum: createTwinChecksum(), transport: messages, clock, random },
+    { engine, logEngine, fileSystem, checksum: createReferenceChecksum(), transport: messages, clock, random },
     raftStoreOptions(completeConfig({ 'raftstore.raft-base-tick-interval': tickMs }), {
       storeId,
       snapshotDirectory: `${directory}/snapshots`,

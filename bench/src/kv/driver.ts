@@ -1,5 +1,5 @@
 import { buildGoProgram } from './go-program.ts'
-import { runProgram } from './process.ts'
+import { runCommand } from './process.ts'
 import type { ServerUnderTest } from './servers.ts'
 
 export type Operation =
@@ -50,11 +50,11 @@ export interface Driver {
 
 /** @param directory the driver's working directory */
 export async function buildDriver(directory: string): Promise<Driver> {
-  const program = await buildGoProgram('.')
+  const binary = await buildGoProgram('.')
   return {
     async drive(server, drive) {
-      const output = await runProgram(
-        program,
+      const output = await runCommand(
+        binary,
         [
           ...['-target', server.target, '-address', server.address, '-operation', drive.operation],
           ...(server.apiVersion === 2 ? ['-v2'] : []),

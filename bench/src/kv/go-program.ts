@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { runProgram } from './process.ts'
+import { runCommand } from './process.ts'
 
 const moduleDirectory = fileURLToPath(new URL('../../go-kv', import.meta.url))
 /** Binaries are kept here, because Go relinks one only when its sources have changed. */
@@ -8,7 +8,7 @@ const programDirectory = fileURLToPath(new URL('../../.bin', import.meta.url))
 
 /** Builds a command of the module `go-kv`, for example `./phases`. @returns the path of the binary */
 export async function buildGoProgram(command: '.' | './phases' | './timeline'): Promise<string> {
-  const program = join(programDirectory, command === '.' ? 'go-kv' : command.slice('./'.length))
-  await runProgram('go', ['build', '-o', program, command], moduleDirectory)
-  return program
+  const binary = join(programDirectory, command === '.' ? 'go-kv' : command.slice('./'.length))
+  await runCommand('go', ['build', '-o', binary, command], moduleDirectory)
+  return binary
 }

@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import type { Bench, BenchContext } from '../bench.ts'
 import { Clone } from '../clone.ts'
 import type { Report } from '../report.ts'
-import { inOrderOfRound } from '../rounds.ts'
+import { rotateForRound } from '../rounds.ts'
 import { topOfProfile } from './cpu-profile.ts'
 import { buildDriver, type DriveResult, type Driver, type Operation } from './driver.ts'
-import { hasProgram } from './process.ts'
+import { hasCommand } from './process.ts'
 import { type OtherBuild, type ServerUnderTest, startEtcd, startStrata } from './servers.ts'
 
 const valueBytes = 1024
@@ -19,13 +19,13 @@ interface Workload {
   /** Prepares the records. */
   readonly load: Operation
   /** The equivalent etcd operation. */
-  readonly peerOperation: string
+  readonly etcdOperation: string
 }
 
 const workloads: readonly Workload[] = [
-  { name: 'raw-get', load: 'load', peerOperation: 'Range' },
-  { name: 'raw-put', load: 'load', peerOperation: 'Put' },
-  { name: 'txn-rmw', load: 'txn-load', peerOperation: 'Range, then Txn that compares mod_revision' },
+  { name: 'raw-get', load: 'load', etcdOperation: 'Range' },
+  { name: 'raw-put', load: 'load', etcdOperation: 'Put' },
+  { name: 'txn-rmw', load: 'txn-load', etcdOperation: 'Range, then Txn that compares mod_revision' },
 ]
 
 /** Whole servers, driven by one Go program through their own clients. */
@@ -49,19 +49,19 @@ async function run(context: BenchContext): Promise<void> {
     durationMs,
     durability: 'every write synced before it is acknowledged, on both sides',
   })
-  if (!(await hasProgram('go', 'version'))) {
+  if (!(await hasCommand('go', 'version'))) {
     report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
     return
   }
-  const hasPeer = await hasProgram('etcd', '--version')
-  if (!hasPeer) report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
+  const hasEtcd = await hasCommand('etcd', '--version')
+  if (!hasEtcd) report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
   using clone = against === undefined ? undefined : await Clone.built(against)
   const build = clone && { commit: against!, command: clone.command }
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-kv-'))
   try {
     const driver = await buildDriver(directory)
     for (const workload of workloads) {
-      await compare({ workload, directory, driver, report, seed, build, hasPeer, roundCount, durationMs, recordCount })
+      await compare({ workload, directory, driver, report, seed, build, hasEtcd, roundCount, durationMs, recordCount })
     }
     report.note('Driver and server share the cores of this machine in all configurations.')
   } finally {
@@ -77,7 +77,7 @@ interface Comparison {
   readonly seed: number
   /** Another build to compare with. */
   readonly build: OtherBuild | undefined
-  readonly hasPeer: boolean
+  readonly hasEtcd: boolean
   readonly roundCount: number
   readonly durationMs: number
   readonly recordCount: number
@@ -95,7 +95,7 @@ async function compare(comparison: Comparison): Promise<void> {
   try {
     servers.push(await startStrata(directory, { profileDirectory }))
     if (comparison.build !== undefined) servers.push(await startStrata(directory, { build: comparison.build }))
-    if (comparison.hasPeer) servers.push(await startEtcd(directory))
+    if (comparison.hasEtcd) servers.push(await startEtcd(directory))
     const common = { recordCount, valueBytes, durationMs }
     for (const server of servers) {
       await driver.drive(server, { ...common, operation: workload.load, callerCount: loadCallerCount, seed })
@@ -103,7 +103,7 @@ async function compare(comparison: Comparison): Promise<void> {
     const results = new Map<string, DriveResult[]>()
     for (let round = 0; round < roundCount; round++) {
       for (const callerCount of callerCounts) {
-        for (const server of inOrderOfRound(servers, round)) {
+        for (const server of rotateForRound(servers, round)) {
           const drive = { ...common, operation: workload.name, callerCount, seed: seed + round }
           const name = `${callerCount}/${server.impl}`
           results.set(name, [...(results.get(name) ?? []), await driver.drive(server, drive)])
@@ -111,8 +111,8 @@ async function compare(comparison: Comparison): Promise<void> {
       }
     }
     const impls = servers.map(({ impl }) => impl)
-    for (const callerCount of callerCounts) tell({ report, workload, callerCount, results, impls })
-    if (comparison.hasPeer) report.note(`${workload.name} against etcd: ${workload.peerOperation}.`)
+    for (const callerCount of callerCounts) reportResults({ report, workload, callerCount, results, impls })
+    if (comparison.hasEtcd) report.note(`${workload.name} against etcd: ${workload.etcdOperation}.`)
   } finally {
     for (const server of servers) await server.stop()
   }
@@ -122,7 +122,7 @@ async function compare(comparison: Comparison): Promise<void> {
   }
 }
 
-interface Told {
+interface ResultSpec {
   readonly report: Report
   readonly workload: Workload
   readonly callerCount: number
@@ -132,12 +132,12 @@ interface Told {
   readonly impls: readonly string[]
 }
 
-function tell({ report, workload, callerCount, results, impls }: Told): void {
+function reportResults({ report, workload, callerCount, results, impls }: ResultSpec): void {
   const name = `${workload.name}/${callerCount}`
-  const medianOf = (impl: string, figure: (result: DriveResult) => number): number => {
+  const medianOf = (impl: string, metric: (result: DriveResult) => number): number => {
     const values = results
       .get(`${callerCount}/${impl}`)!
-      .map(figure)
+      .map(metric)
       .sort((left, right) => left - right)
     return values[Math.floor(values.length / 2)]!
   }

@@ -75,7 +75,7 @@ function readyOutput(child: ChildProcess, start: ServerStart): Promise<string> {
 }
 
 /** Runs a command to completion and resolves to its standard output. `env` is added to our environment. */
-export function runProgram(
+export function runCommand(
   command: string,
   args: readonly string[],
   cwd: string,
@@ -100,9 +100,9 @@ export function runProgram(
 }
 
 /** True when `command` can be started at all. */
-export async function hasProgram(command: string, versionFlag: string): Promise<boolean> {
+export async function hasCommand(command: string, versionFlag: string): Promise<boolean> {
   try {
-    await runProgram(command, [versionFlag], '.')
+    await runCommand(command, [versionFlag], '.')
     return true
   } catch {
     return false

@@ -1,12 +1,12 @@
 import type { PlacementConfig } from '@stratakv/pd-scheduler'
 import type { Bench, BenchContext } from '../bench.ts'
-import { bringLeadersBack, evenRegions } from './returned-store.ts'
+import { evenRegions, rebalanceLeaders } from './restarted-store.ts'
 
 /** After a restart a store has no leaders, and they are transferred back one by one. */
 export const leaderBalanceBench: Bench = {
   name: 'leader-balance',
   summary: 'leader rebalancing after a store restart: simulated time, transfers and CPU; adaptive and as in PD 6.1',
-  isDivisible: true,
+  hasParts: true,
   run,
 }
 
@@ -16,7 +16,7 @@ interface Side {
   readonly settings: { readonly batch?: number }
 }
 
-const limitDefault = 4
+const defaultLimit = 4
 
 const sides: readonly Side[] = [{ impl: 'adaptive', placement: {}, settings: {} }, batched(4), batched(1)]
 
@@ -25,7 +25,7 @@ const sides: readonly Side[] = [{ impl: 'adaptive', placement: {}, settings: {} 
  * limit strictly.
  */
 function batched(batch: number): Side {
-  const leaderScheduleLimit = limitDefault - 1 + batch
+  const leaderScheduleLimit = defaultLimit - 1 + batch
   return { impl: `batch-${batch}`, placement: { leaderBalance: 'tikv-6.1', leaderScheduleLimit }, settings: { batch } }
 }
 
@@ -45,16 +45,16 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
     const regions = evenRegions(regionCounts[index]!, storeCount)
     let ours: number | undefined
     for (const { impl, placement, settings } of sides) {
-      const result = await bringLeadersBack({
+      const result = await rebalanceLeaders({
         ...{ storeCount, regions, transferMs, passMs, placement, settings, seed },
       })
-      const { balancedSeconds, moveCount, leastMoveCount, repeatedCount, maxInFlight, usPerMove } = result
+      const { balancedSeconds, moveCount, minMoveCount, repeatedCount, maxInFlight, usPerMove } = result
       report.measure({
         ...{ case: `time-to-balance/${name}`, impl, value: balancedSeconds, unit: 's', better: 'lower' },
         shown: { 'transfers at a time': maxInFlight.toString() },
       })
       report.measure({
-        ...{ case: `moves/${name}`, impl, value: moveCount / leastMoveCount, unit: 'x least', better: 'lower' },
+        ...{ case: `moves/${name}`, impl, value: moveCount / minMoveCount, unit: 'x least', better: 'lower' },
         shown: { moves: moveCount.toString(), 'moved twice': repeatedCount.toString() },
       })
       report.measure({ case: `cpu/${name}`, impl, value: usPerMove, unit: 'us/move', better: 'lower' })

@@ -5,7 +5,7 @@ import { StrataCluster } from '@stratakv/conformance'
 import { type Clock, sleep, systemClock } from '@stratakv/core'
 import type { Bench, BenchContext } from '../bench.ts'
 import { buildDriver } from '../kv/driver.ts'
-import { hasProgram } from '../kv/process.ts'
+import { hasCommand } from '../kv/process.ts'
 import { buildPhasedWriter, type Phase } from './phased-writer.ts'
 
 /** Like `leader-balance`, with real processes: client latency while leaders are rebalanced to a restarted store. */
@@ -33,7 +33,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
     load: 'half of the limit',
     steadySeconds,
   })
-  if (!(await hasProgram('go', 'version'))) {
+  if (!(await hasCommand('go', 'version'))) {
     report.note('Go is missing, so nothing was measured.')
     return
   }
@@ -45,7 +45,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
     try {
       const { pdAddress } = cluster
       await writer.split(pdAddress, { regionCount, recordCount })
-      await evenLeaders(pdAddress, regionCount, clock)
+      await waitForLeaderBalance(pdAddress, regionCount, clock)
       const limit = await driver.drive(
         { target: 'stratakv', impl: 'stratakv', address: pdAddress, stop: async () => {} },
         { operation: 'raw-put', callerCount: 32, durationMs: steadySeconds * 1000, recordCount, valueBytes, seed },
@@ -62,13 +62,13 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
       await cluster.restart(store)
       writing.nextPhase()
       const returnedAt = clock.now()
-      await evenLeaders(pdAddress, regionCount, clock)
+      await waitForLeaderBalance(pdAddress, regionCount, clock)
       const balancedMs = clock.now() - returnedAt
       writing.nextPhase()
       await sleep(clock, steadySeconds * 1000)
       const phases = await writing.end()
       await cluster.stop()
-      tell(report, phases, balancedMs)
+      reportResults(report, phases, balancedMs)
     } finally {
       await cluster.remove()
     }
@@ -77,7 +77,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
   }
 }
 
-function tell(report: BenchContext['report'], phases: readonly Phase[], balancedMs: number): void {
+function reportResults(report: BenchContext['report'], phases: readonly Phase[], balancedMs: number): void {
   const [, before, restart, meanwhile, after] = phases
   const impl = 'stratakv'
   report.measure({ case: 'time-to-balance', impl, value: balancedMs / 1000, unit: 's', better: 'lower' })
@@ -100,11 +100,11 @@ function tell(report: BenchContext['report'], phases: readonly Phase[], balanced
 }
 
 /** Resolves when each store leads its share of all regions, give or take 5%. */
-async function evenLeaders(pdAddress: string, regionCount: number, clock: Clock): Promise<void> {
+async function waitForLeaderBalance(pdAddress: string, regionCount: number, clock: Clock): Promise<void> {
   const deadline = clock.now() + maxBalanceMs
   for (;;) {
-    const answer = await fetch(`http://${pdAddress}/pd/api/v1/stores`)
-    const { stores } = (await answer.json()) as { stores: readonly { status: { leader_count?: number } }[] }
+    const response = await fetch(`http://${pdAddress}/pd/api/v1/stores`)
+    const { stores } = (await response.json()) as { stores: readonly { status: { leader_count?: number } }[] }
     const counts = stores.map(({ status }) => status.leader_count ?? 0)
     const mean = counts.reduce((sum, count) => sum + count, 0) / storeCount
     const isEven = counts.every((count) => Math.abs(count - mean) <= Math.max(1, mean * balancedShare))

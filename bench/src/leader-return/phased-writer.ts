@@ -1,6 +1,6 @@
 import { ChildProgram, ProgramFailedError } from '@stratakv/conformance'
 import { buildGoProgram } from '../kv/go-program.ts'
-import { runProgram } from '../kv/process.ts'
+import { runCommand } from '../kv/process.ts'
 
 const maxEndMs = 60_000
 
@@ -36,11 +36,11 @@ export interface PhasedWriter {
 
 /** @param directory the writer's working directory */
 export async function buildPhasedWriter(directory: string): Promise<PhasedWriter> {
-  const program = await buildGoProgram('./phases')
+  const binary = await buildGoProgram('./phases')
   return {
     async split(pdAddress, { regionCount, recordCount }) {
-      await runProgram(
-        program,
+      await runCommand(
+        binary,
         [`-address=${pdAddress}`, `-regions=${regionCount}`, `-records=${recordCount}`],
         directory,
       )
@@ -49,12 +49,12 @@ export async function buildPhasedWriter(directory: string): Promise<PhasedWriter
       const lines: string[] = []
       const flags = { address: pdAddress, rate: writesPerSecond, records: recordCount, 'value-size': valueBytes, seed }
       const args = Object.entries(flags).map(([name, value]) => `-${name}=${value}`)
-      const writer = new ChildProgram(program, args, { onLine: (line) => lines.push(line) })
+      const writer = new ChildProgram(binary, args, { onLine: (line) => lines.push(line) })
       return {
         nextPhase: () => writer.signal('SIGUSR1'),
         async end() {
           const { code, signal } = await writer.stop('SIGTERM', maxEndMs)
-          if (code !== 0) throw new ProgramFailedError(program, `exited with ${signal ?? code}: ${lines.join('\n')}`)
+          if (code !== 0) throw new ProgramFailedError(binary, `exited with ${signal ?? code}: ${lines.join('\n')}`)
           return JSON.parse(lines.join('\n')) as Phase[]
         },
       }

@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Bench, BenchContext } from '../bench.ts'
 import { buildDriver, type DriveResult, type Driver } from '../kv/driver.ts'
-import { hasProgram } from '../kv/process.ts'
+import { hasCommand } from '../kv/process.ts'
 import { type StrataCluster, startStrataCluster } from '../raft/clusters.ts'
 import { writtenBytesOf } from '../raft-engine/process-usage.ts'
 import { buildSlowDisk } from '../raft-engine/slow-disk.ts'
-import { inOrderOfRound } from '../rounds.ts'
+import { rotateForRound } from '../rounds.ts'
 
 const replicaCount = 3
 const callerCount = 16
@@ -36,20 +36,20 @@ const disks = [
   { name: '1ms', delayUs: 1000 },
 ] as const
 
-interface Turn extends DriveResult {
+interface Trial extends DriveResult {
   readonly writtenBytes: number
 }
 
-const figures = [
-  { name: 'lock-p50', unit: 'ms', better: 'lower', of: ({ lockP50Ms }: Turn) => lockP50Ms! },
-  { name: 'lock-p99', unit: 'ms', better: 'lower', of: ({ lockP99Ms }: Turn) => lockP99Ms! },
-  { name: 'txn-p50', unit: 'ms', better: 'lower', of: ({ p50Ms }: Turn) => p50Ms },
-  { name: 'txn-qps', unit: 'txn/s', better: 'higher', of: ({ opsPerSecond }: Turn) => opsPerSecond },
+const metrics = [
+  { name: 'lock-p50', unit: 'ms', better: 'lower', of: ({ lockP50Ms }: Trial) => lockP50Ms! },
+  { name: 'lock-p99', unit: 'ms', better: 'lower', of: ({ lockP99Ms }: Trial) => lockP99Ms! },
+  { name: 'txn-p50', unit: 'ms', better: 'lower', of: ({ p50Ms }: Trial) => p50Ms },
+  { name: 'txn-qps', unit: 'txn/s', better: 'higher', of: ({ opsPerSecond }: Trial) => opsPerSecond },
   {
     name: 'bytes-written',
     unit: 'B/txn',
     better: 'lower',
-    of: ({ writtenBytes, operations }: Turn) => writtenBytes / operations,
+    of: ({ writtenBytes, operations }: Trial) => writtenBytes / operations,
   },
 ] as const
 
@@ -57,7 +57,7 @@ const figures = [
 export const pessimisticLockBench: Bench = {
   name: 'pessimistic-lock',
   summary: 'Pessimistic locks in memory against persisted ones: three replicas, hot and spread rows',
-  isDivisible: true,
+  hasParts: true,
   run,
 }
 
@@ -73,7 +73,7 @@ async function run(context: BenchContext): Promise<void> {
     disks: chosen.map(({ name }) => name),
     durability: 'a transaction is synced by a majority before it is acknowledged',
   })
-  if (!(await hasProgram('go', 'version'))) {
+  if (!(await hasCommand('go', 'version'))) {
     report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
     return
   }
@@ -86,10 +86,10 @@ async function run(context: BenchContext): Promise<void> {
         report.note(`Skipped ${name}: throttling the disk needs Linux and a C compiler.`)
         continue
       }
-      const place = join(directory, name)
-      mkdirSync(place)
+      const serverDirectory = join(directory, name)
+      mkdirSync(serverDirectory)
       const storeEnv = delayUs > 0 ? slowDisk!.watch(delayUs).env : {}
-      const cluster = await startStrataCluster(place, replicaCount, { storeEnv })
+      const cluster = await startStrataCluster(serverDirectory, replicaCount, { storeEnv })
       try {
         await compare(context, driver, cluster, name)
       } finally {
@@ -124,20 +124,20 @@ async function compare(
   const written = () => cluster.stores.reduce((sum, { pid }) => sum + writtenBytesOf(pid), 0)
   for (const { name, recordCount: fullCount } of tables) {
     const recordCount = quick ? Math.min(fullCount, quickRecordCount) : fullCount
-    const turns = new Map<Side, Turn[]>(sides.map((side) => [side, []]))
+    const trials = new Map<Side, Trial[]>(sides.map((side) => [side, []]))
     for (let round = 0; round < roundCount; round++) {
-      for (const side of inOrderOfRound(sides, round)) {
+      for (const side of rotateForRound(sides, round)) {
         await configure(cluster, side)
         const drive = { ...common, operation: 'txn-lock', recordCount, seed: seed + round } as const
         await driver.drive(cluster, { ...drive, durationMs: durationMs / 4 })
         const writtenBefore = written()
         const result = await driver.drive(cluster, drive)
-        turns.get(side)!.push({ ...result, writtenBytes: written() - writtenBefore })
+        trials.get(side)!.push({ ...result, writtenBytes: written() - writtenBefore })
       }
     }
-    for (const { name: figure, unit, better, of } of figures) {
-      const values = new Map([...turns].map(([{ impl }, all]) => [impl, median(all.map(of))]))
-      const label = `${figure}/${name}/${disk}`
+    for (const { name: metric, unit, better, of } of metrics) {
+      const values = new Map([...trials].map(([{ impl }, all]) => [impl, median(all.map(of))]))
+      const label = `${metric}/${name}/${disk}`
       for (const [impl, value] of values) report.measure({ case: label, impl, value, unit, better })
       const ours = values.get('in-memory')!
       for (const against of ['pipelined', 'persisted'] as const) {
@@ -150,8 +150,9 @@ async function compare(
 async function configure({ stores }: StrataCluster, { pipelined, inMemory }: Side): Promise<void> {
   for (const { statusAddress } of stores) {
     const body = JSON.stringify({ 'pessimistic-txn.pipelined': pipelined, 'pessimistic-txn.in-memory': inMemory })
-    const answer = await fetch(`http://${statusAddress}/config`, { method: 'POST', body })
-    if (!answer.ok) throw new Error(`failed to update the configuration of ${statusAddress}: ${await answer.text()}`)
+    const response = await fetch(`http://${statusAddress}/config`, { method: 'POST', body })
+    if (!response.ok)
+      throw new Error(`failed to update the configuration of ${statusAddress}: ${await response.text()}`)
   }
 }
 

@@ -1,4 +1,4 @@
-import { below, type Random } from '@stratakv/core'
+import { type Random, randomBelow } from '@stratakv/core'
 
 /** The relative change of a metric across many paired measurements. 0.01 is 1 % more. */
 export interface Change {
@@ -31,7 +31,7 @@ export function changeOf(pairs: readonly Pair[], random: Random): Change {
   const changes = pairs.map(({ before, after }) => after / before - 1)
   const medians = Array.from({ length: resampleCount }, () =>
     quantile(
-      changes.map(() => changes[below(random, changes.length)]!),
+      changes.map(() => changes[randomBelow(random, changes.length)]!),
       0.5,
     ),
   )
@@ -39,9 +39,9 @@ export function changeOf(pairs: readonly Pair[], random: Random): Change {
 }
 
 /** Returns a quantile, with linear interpolation. */
-export function quantile(values: readonly number[], part: number): number {
+export function quantile(values: readonly number[], fraction: number): number {
   const sorted = values.toSorted((left, right) => left - right)
-  const at = (sorted.length - 1) * part
+  const at = (sorted.length - 1) * fraction
   const lower = sorted[Math.floor(at)]!
   return lower + (sorted[Math.ceil(at)]! - lower) * (at % 1)
 }

@@ -8,7 +8,7 @@ import { decodeProfile, mergeProfiles, type StackNode, stackTree } from '@strata
 import { StorageNode } from '@stratakv/server'
 import { memoryNodeConfig } from '../memory-node.ts'
 
-export type Order = 'on' | 'off' | 'begin' | 'end' | 'stop'
+export type Command = 'on' | 'off' | 'begin' | 'end' | 'stop'
 
 /** What the process has used since `begin`. */
 export interface Usage {
@@ -18,7 +18,7 @@ export interface Usage {
 }
 
 /** The response to `stop`. */
-export interface Farewell {
+export interface StopResult {
   /** Fraction of the node's CPU time that the recorded profiles attribute to the profiler itself. */
   readonly ownShare: number
 }
@@ -40,27 +40,27 @@ const profiler = await startProfiler(
 
 let cpu = process.cpuUsage()
 
-async function obey(order: Order): Promise<unknown> {
-  if (order === 'on' || order === 'off') {
+async function handleCommand(command: Command): Promise<unknown> {
+  if (command === 'on' || command === 'off') {
     const begunAt = clock.now()
-    await profiler.adjust({ isEnabled: order === 'on' })
+    await profiler.adjust({ isEnabled: command === 'on' })
     return { switchedMs: clock.now() - begunAt }
   }
-  if (order === 'begin') {
+  if (command === 'begin') {
     cpu = process.cpuUsage()
     pausesMs = []
     return {}
   }
-  if (order === 'end') {
+  if (command === 'end') {
     const { user, system } = process.cpuUsage(cpu)
     const usage: Usage = { cpuMs: (user + system) / 1000, pausesMs }
     return usage
   }
   await profiler.adjust({ isEnabled: false })
-  const farewell: Farewell = { ownShare: await ownShareOf(profiler.profiles) }
+  const result: StopResult = { ownShare: await ownShareOf(profiler.profiles) }
   await profiler.close()
   await node.close()
-  return farewell
+  return result
 }
 
 async function ownShareOf(profiles: Profiles): Promise<number> {
@@ -82,9 +82,9 @@ function sumOf<T>(values: Iterable<T>, toNumber: (value: T) => number): number {
   return sum
 }
 
-process.on('message', async (order: Order) => {
-  const answer = await obey(order)
-  process.send!(answer as object)
-  if (order === 'stop') process.disconnect()
+process.on('message', async (command: Command) => {
+  const response = await handleCommand(command)
+  process.send!(response as object)
+  if (command === 'stop') process.disconnect()
 })
 process.send!({ pd })

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { connect } from '@stratakv/client/grpc'
 import { nextMessage } from '../child-message.ts'
-import type { Farewell, Order, Usage } from './profiled-node.ts'
+import type { Command, StopResult, Usage } from './profiled-node.ts'
 
 type Client = Awaited<ReturnType<typeof connect>>
 
@@ -33,19 +33,19 @@ export class ProfiledProcess {
 
   /** @returns how long the switch blocked the node, ms */
   async switchProfiler(to: 'on' | 'off'): Promise<number> {
-    return (await this.#ask<{ switchedMs: number }>(to)).switchedMs
+    return (await this.#send<{ switchedMs: number }>(to)).switchedMs
   }
 
   async beginUsage(): Promise<void> {
-    await this.#ask('begin')
+    await this.#send('begin')
   }
 
   endUsage(): Promise<Usage> {
-    return this.#ask('end')
+    return this.#send('end')
   }
 
-  stop(): Promise<Farewell> {
-    return this.#ask('stop')
+  stop(): Promise<StopResult> {
+    return this.#send('stop')
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -55,8 +55,8 @@ export class ProfiledProcess {
     if (this.#process.exitCode === null && this.#process.signalCode === null) await once(this.#process, 'exit')
   }
 
-  async #ask<T>(order: Order): Promise<T> {
-    this.#process.send(order)
+  async #send<T>(command: Command): Promise<T> {
+    this.#process.send(command)
     return nextMessage<T>(this.#process)
   }
 }

@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { below, type Clock, systemClock } from '@stratakv/core'
+import { type Clock, randomBelow, systemClock } from '@stratakv/core'
 import { seededRandom } from '@stratakv/testkit'
 import type { Bench, BenchContext } from '../bench.ts'
-import { drivePaced } from './paced-load.ts'
+import { driveAtFixedRate } from './fixed-rate-load.ts'
 import { changeOf, crossed, quantile } from './paired-changes.ts'
 import { ProfiledProcess } from './profiled-process.ts'
 
@@ -31,22 +31,22 @@ const settleMs = 2000
 type Side = 'neither' | 'neither again' | 'first' | 'second'
 
 /** The results of both nodes in one trial. */
-interface Turn {
+interface Trial {
   readonly cpuMs: readonly [number, number]
   readonly p99Ms: readonly [number, number]
 }
 
 async function run({ report, quick, seed }: BenchContext): Promise<void> {
   const roundCount = quick ? 1 : 16
-  const turnMs = quick ? 2000 : intervalMs
-  const operationCount = (perSecond * turnMs) / 1000
+  const trialMs = quick ? 2000 : intervalMs
+  const operationCount = (perSecond * trialMs) / 1000
   report.begin({
     operation: 'raw put (50 %), raw get (40 %), transaction with a read and a write (10 %), 256 bytes',
     nodes: 2,
     perSecondAndNode: perSecond,
     engine: 'memory',
     rounds: roundCount,
-    turn: `${operationCount} operations on each node at the same time; profiler on at the first, the second, neither, neither, in random order each round`,
+    trial: `${operationCount} operations on each node at the same time; profiler on at the first, the second, neither, neither, in random order each round`,
     statistic: 'median change of the rounds, with its 95 % interval (bootstrap)',
   })
   const clock = systemClock()
@@ -54,13 +54,13 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-profiling-'))
   const pausesMs: number[] = []
   const startsMs: number[] = []
-  const rounds: Record<Side, Turn>[] = []
+  const rounds: Record<Side, Trial>[] = []
   let ownShares: number[]
   try {
-    await using first = await ProfiledProcess.start(directory, 'first', turnMs)
-    await using second = await ProfiledProcess.start(directory, 'second', turnMs)
+    await using first = await ProfiledProcess.start(directory, 'first', trialMs)
+    await using second = await ProfiledProcess.start(directory, 'second', trialMs)
     const nodes = [first, second] as const
-    const turn = async (side: Side): Promise<Turn> => {
+    const trial = async (side: Side): Promise<Trial> => {
       for (const node of nodes) {
         const isOn = side === (node === first ? 'first' : 'second')
         const switchedMs = await node.switchProfiler(isOn ? 'on' : 'off')
@@ -74,16 +74,16 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
       return { cpuMs: [usages[0].cpuMs, usages[1].cpuMs], p99Ms }
     }
     // Warm up the JIT on both nodes.
-    for (const side of ['first', 'second'] as const) await turn(side)
+    for (const side of ['first', 'second'] as const) await trial(side)
     pausesMs.length = 0
     for (let round = 0; round < roundCount; round++) {
       const order: Side[] = ['neither', 'neither again', 'first', 'second']
-      const turns: Partial<Record<Side, Turn>> = {}
+      const trials: Partial<Record<Side, Trial>> = {}
       while (order.length > 0) {
-        const [side] = order.splice(below(random, order.length), 1)
-        turns[side!] = await turn(side!)
+        const [side] = order.splice(randomBelow(random, order.length), 1)
+        trials[side!] = await trial(side!)
       }
-      rounds.push(turns as Record<Side, Turn>)
+      rounds.push(trials as Record<Side, Trial>)
     }
     ownShares = [(await first.stop()).ownShare, (await second.stop()).ownShare]
   } finally {
@@ -91,13 +91,13 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
   }
 
   const toPercent = (part: number) => part * 100
-  for (const figure of ['cpuMs', 'p99Ms'] as const) {
-    const name = figure === 'cpuMs' ? 'cpu' : 'p99'
+  for (const metric of ['cpuMs', 'p99Ms'] as const) {
+    const name = metric === 'cpuMs' ? 'cpu' : 'p99'
     for (const [impl, one, other] of [
       ['profiler on', 'first', 'second'],
       ['null pair', 'neither', 'neither again'],
     ] as const) {
-      const pairs = rounds.map((turns) => crossed(turns[one][figure], turns[other][figure]))
+      const pairs = rounds.map((trials) => crossed(trials[one][metric], trials[other][metric]))
       const { median, low, high } = changeOf(pairs, random)
       for (const [part, value] of [
         ['', median],
@@ -119,7 +119,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
   report.measure({ case: 'start', impl, value: quantile(startsMs, 0.5), unit: 'ms', better: 'lower' })
   report.note('start: the node pauses once when the profiler starts. No other metric includes this pause.')
   report.note(
-    `A trial stores one interval of ${turnMs} ms; the default is one of 60 s. Nodes and load share the machine.`,
+    `A trial stores one interval of ${trialMs} ms; the default is one of 60 s. Nodes and load share the machine.`,
   )
 }
 
@@ -131,8 +131,8 @@ async function driveAll(
 ): Promise<readonly [number, number]> {
   const load = { operationCount, perSecond }
   const [one, other] = await Promise.all([
-    drivePaced(first.client, clock, load),
-    drivePaced(second.client, clock, load),
+    driveAtFixedRate(first.client, clock, load),
+    driveAtFixedRate(second.client, clock, load),
   ])
   return [one.p99Ms, other.p99Ms]
 }

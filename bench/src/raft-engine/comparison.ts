@@ -8,7 +8,7 @@ export interface Goals {
   readonly crate?: number
 }
 
-export interface Figure {
+export interface CaseResult {
   readonly case: string
   readonly unit: string
   readonly better: Better
@@ -25,11 +25,11 @@ const crate = 'raft-engine-rs'
  * Reports each engine, and the ratios of ours to the better KV engine and to the crate. Returns the goals that were
  * missed.
  */
-export function tellFigure(report: Report, figure: Figure): readonly string[] {
-  const { unit, better, values } = figure
+export function reportComparison(report: Report, result: CaseResult): readonly string[] {
+  const { unit, better, values } = result
   for (const [impl, value] of values) {
-    const shown = figure.shown?.get(impl)
-    report.measure({ case: figure.case, impl, value, unit, better, ...(shown === undefined ? {} : { shown }) })
+    const shown = result.shown?.get(impl)
+    report.measure({ case: result.case, impl, value, unit, better, ...(shown === undefined ? {} : { shown }) })
   }
   const own = values.get(ours)
   if (own === undefined) return []
@@ -40,14 +40,14 @@ export function tellFigure(report: Report, figure: Figure): readonly string[] {
     // Nothing was measured, as when no write overlapped a purge.
     if (value === 0) return
     const ratio = own / value
-    report.ratio({ case: figure.case, ratio, against: impl, better })
+    report.ratio({ case: result.case, ratio, against: impl, better })
     if (goal === undefined || (better === 'higher' ? ratio >= goal : ratio <= goal)) return
     const bound = better === 'higher' ? 'at least' : 'at most'
-    missed.push(`${figure.case}: ${ratio.toFixed(2)} against ${impl}, ${bound} ${goal} is the goal`)
+    missed.push(`${result.case}: ${ratio.toFixed(2)} against ${impl}, ${bound} ${goal} is the goal`)
   }
-  if (best !== undefined) against(best[0], best[1], figure.goals.replaced)
+  if (best !== undefined) against(best[0], best[1], result.goals.replaced)
   const theirs = values.get(crate)
-  if (theirs !== undefined) against(crate, theirs, figure.goals.crate)
+  if (theirs !== undefined) against(crate, theirs, result.goals.crate)
   return missed
 }
 

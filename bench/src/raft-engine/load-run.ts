@@ -1,5 +1,5 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks'
-import { dataBytes, maxEntryHeadBytes, splitmix32, writeEntry } from '@stratakv/conformance'
+import { dataBytes, maxEntryHeaderBytes, splitmix32, writeEntry } from '@stratakv/conformance'
 import { type Clock, type RaftLogChange, type RaftLogEngine, sleep } from '@stratakv/core'
 import type { Load, LoadResult } from './load.ts'
 import { type ProcessUsage, processUsage } from './process-usage.ts'
@@ -21,7 +21,7 @@ class LoadRun {
   private readonly clock: Clock
   private readonly pool: readonly Uint8Array[]
   /** Last index of each region. */
-  private readonly lasts: Float64Array
+  private readonly lastIndexes: Float64Array
   private readonly samples: { readonly intended: number; readonly elapsed: number }[] = []
   private readonly purges: { readonly from: number; readonly done: number; readonly loopDelayMs: number }[] = []
   private readonly beginsAt: number
@@ -36,7 +36,7 @@ class LoadRun {
     this.pool = Array.from({ length: poolCount }, (_, at) => {
       return dataBytes({ kind: load.kind, seed: (load.seed + at) >>> 0, length: load.entryBytes })
     })
-    this.lasts = new Float64Array(load.regions)
+    this.lastIndexes = new Float64Array(load.regions)
     this.beginsAt = clock.now()
     this.countsFrom = this.beginsAt + load.warmupMs
     this.endsAt = this.countsFrom + load.durationMs
@@ -61,7 +61,7 @@ class LoadRun {
     if (before === undefined) throw new Error('the load ended within its warm-up')
 
     const elapsed = this.samples.map((sample) => sample.elapsed).sort((left, right) => left - right)
-    const at = (share: number): number => elapsed[Math.max(0, Math.ceil(elapsed.length * share) - 1)] ?? 0
+    const at = (fraction: number): number => elapsed[Math.max(0, Math.ceil(elapsed.length * fraction) - 1)] ?? 0
     const purges = this.purges.filter(({ done }) => done > this.countsFrom)
     const overlapping = this.samples.filter((sample) => {
       return purges.some(({ from, done }) => sample.intended < done && sample.intended + sample.elapsed > from)
@@ -82,24 +82,25 @@ class LoadRun {
   }
 
   private async write(writer: number): Promise<void> {
-    const { load, clock, lasts, pool } = this
+    const { load, clock, lastIndexes, pool } = this
     const next = splitmix32((load.seed + writer) >>> 0)
     // Each writer has its own regions, because the writes of one region must be ordered.
     const ownCount = Math.ceil((load.regions - writer) / load.writers)
     // Reused for each write: the engine owns the buffers only until its promise settles.
-    const arena = Buffer.alloc(load.maxEntries * (maxEntryHeadBytes + load.entryBytes))
+    const arena = Buffer.alloc(load.maxEntries * (maxEntryHeaderBytes + load.entryBytes))
     const value = Buffer.alloc(stateBytes)
-    for (let turn = 0; ; turn++) {
+    for (let iteration = 0; ; iteration++) {
       const { rate } = load
-      const paced = rate === undefined ? undefined : this.beginsAt + ((turn * load.writers + writer) / rate) * 1000
+      const scheduledAt =
+        rate === undefined ? undefined : this.beginsAt + ((iteration * load.writers + writer) / rate) * 1000
       // A timer may fire a millisecond late, equally for all Node engines, and that counts as latency. Busy-polling
       // the clock instead would take a core from the writing threads.
-      if (paced !== undefined && paced > clock.now()) await sleep(clock, paced - clock.now())
-      const intended = paced ?? clock.now()
+      if (scheduledAt !== undefined && scheduledAt > clock.now()) await sleep(clock, scheduledAt - clock.now())
+      const intended = scheduledAt ?? clock.now()
       if (clock.now() >= this.endsAt) return
       const region = writer + load.writers * (next() % ownCount)
       const count = 1 + (next() % load.maxEntries)
-      const firstIndex = lasts[region]! + 1
+      const firstIndex = lastIndexes[region]! + 1
       const entries: Uint8Array[] = []
       let end = 0
       for (let index = firstIndex; index < firstIndex + count; index++) {
@@ -114,7 +115,7 @@ class LoadRun {
         { type: 'put', regionId: region + 1, key: stateKey, value },
       ]
       await this.engine.write(changes, { sync: true })
-      lasts[region] = firstIndex + count - 1
+      lastIndexes[region] = firstIndex + count - 1
       const finished = clock.now()
       if (finished < this.countsFrom || finished >= this.endsAt) continue
       this.samples.push({ intended, elapsed: finished - intended })
@@ -125,7 +126,7 @@ class LoadRun {
   /** Compacts as a node does: one unsynced batch for all regions. */
   private async compact(regions: readonly number[]): Promise<void> {
     const changes = regions.flatMap((region): RaftLogChange[] => {
-      const last = this.lasts[region] ?? 0
+      const last = this.lastIndexes[region] ?? 0
       if (last <= this.load.keep) return []
       return [{ type: 'compact', regionId: region + 1, index: last - this.load.keep + 1 }]
     })

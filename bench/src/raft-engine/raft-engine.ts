@@ -7,16 +7,17 @@ import { topOfProfile } from '../kv/cpu-profile.ts'
 import type { Load } from './load.ts'
 import { canDropPageCache, compareRecovery } from './recovery-case.ts'
 import { openFiles } from './side.ts'
-import { crateSide, nodeSide, runTurn, type Side } from './sides.ts'
+import { crateSide, nodeSide, runTrial, type Side } from './sides.ts'
 import { buildSlowDisk } from './slow-disk.ts'
-import type { MemoryResult } from './turn.ts'
+import type { MemoryResult } from './trial.ts'
 import { compareWrites, type Disk, shapeName } from './write-cases.ts'
 
 /** The Raft log: ours, the engines that it replaces, and the crate whose format it writes. */
 export const raftEngineBench: Bench = {
   name: 'raft-engine',
-  summary: 'the multi-Raft log against LevelDB and RocksDB behind the same interface, and against the raft-engine crate',
-  isDivisible: true,
+  summary:
+    'the multi-Raft log against LevelDB and RocksDB behind the same interface, and against the raft-engine crate',
+  hasParts: true,
   run,
 }
 
@@ -128,7 +129,7 @@ async function measureMemory(
     bytes,
     residentBytes,
     entries: live,
-  } = await runTurn<MemoryResult>(
+  } = await runTrial<MemoryResult>(
     {
       type: 'memory',
       side: 'raft-engine',

@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs'
 import type { SeededRandom } from '@stratakv/core'
 import type { Report } from '../report.ts'
-import { median, tellFigure } from './comparison.ts'
+import { median, reportComparison } from './comparison.ts'
 import type { SideOptions } from './side.ts'
-import { runTurn, type Side } from './sides.ts'
-import type { Fill, RecoverResult } from './turn.ts'
+import { runTrial, type Side } from './sides.ts'
+import type { Fill, RecoverResult } from './trial.ts'
 import { shuffled } from './write-cases.ts'
 
 export interface RecoveryCase {
@@ -24,7 +24,7 @@ const crateGoal = 2
 /** Measures the time to open a cleanly closed log. Returns the goals that were missed. */
 export async function compareRecovery(test: RecoveryCase): Promise<readonly string[]> {
   const { fill, options, sides, report } = test
-  await runTurn({ type: 'fill', side: 'raft-engine', options, fill })
+  await runTrial({ type: 'fill', side: 'raft-engine', options, fill })
   const results = new Map<string, RecoverResult[]>(sides.map(({ name }) => [name, []]))
   for (let round = 0; round < test.roundCount; round++) {
     for (const side of shuffled(sides, test.random)) {
@@ -36,7 +36,7 @@ export async function compareRecovery(test: RecoveryCase): Promise<readonly stri
       results.get(side.name)!.push(result)
     }
   }
-  return tellFigure(report, {
+  return reportComparison(report, {
     case: test.name,
     unit: 'ms',
     better: 'lower',

@@ -30,13 +30,13 @@ export function openFiles(): {
   readonly backend: string
   close(): Promise<void>
 } {
-  const asked = process.env.STRATA_BENCH_IO
+  const requested = process.env.STRATA_BENCH_IO
   const native =
-    asked === undefined
+    requested === undefined
       ? findNativeFileSystem()
-      : asked === 'node'
+      : requested === 'node'
         ? undefined
-        : openNativeFileSystem({ backend: asked as NativeBackend })
+        : openNativeFileSystem({ backend: requested as NativeBackend })
   if (native === undefined) return { fileSystem: createNodeFileSystem(), backend: 'node', close: async () => {} }
   return { fileSystem: native, backend: native.backend, close: () => native.close() }
 }

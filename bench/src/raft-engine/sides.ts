@@ -4,13 +4,13 @@ import { systemClock } from '@stratakv/core'
 import { type Load, type LoadResult, loadArguments } from './load.ts'
 import type { SideName, SideOptions } from './side.ts'
 import type { SyncWatch } from './slow-disk.ts'
-import type { RecoverResult, Turn } from './turn.ts'
+import type { RecoverResult, Trial } from './trial.ts'
 
-const turnPath = fileURLToPath(new URL('./trial-process.js', import.meta.url))
+const trialPath = fileURLToPath(new URL('./trial-process.js', import.meta.url))
 const conformanceDir = fileURLToPath(new URL('../../../conformance', import.meta.url))
 
 /** A trial takes seconds. One that hangs is killed. */
-const maxTurnMs = 15 * 60_000
+const maxTrialMs = 15 * 60_000
 /**
  * Time allowed for a process to exit after it has printed its result. Node 20 can deadlock on exit: the main thread
  * waits for a compiler thread, which waits for a garbage collection that the main thread would have to run.
@@ -31,7 +31,7 @@ export function nodeSide(name: SideName, nodeArguments: readonly string[] = []):
   return {
     name,
     load: (directory, load, watch) =>
-      runTurn<LoadResult>(
+      runTrial<LoadResult>(
         {
           type: 'load',
           side: name,
@@ -40,18 +40,18 @@ export function nodeSide(name: SideName, nodeArguments: readonly string[] = []):
         },
         { nodeArguments, ...(watch === undefined ? {} : { env: watch.env }) },
       ),
-    recover: (options) => runTurn<RecoverResult>({ type: 'recover', side: name, options }),
+    recover: (options) => runTrial<RecoverResult>({ type: 'recover', side: name, options }),
   }
 }
 
 /** The crate, in the program that the real-client suites also build, or the reason why it is unavailable. */
 export async function crateSide(): Promise<Side | { readonly missing: string }> {
   const found = await raftEngineToolchain.find()
-  if ('missing' in found) return { missing: `${found.missing}; ${raftEngineToolchain.advice}` }
+  if ('missing' in found) return { missing: `${found.missing}; ${raftEngineToolchain.installHint}` }
   const { raftEngine04 } = await raftEngineToolchain.build(conformanceDir)
   if (raftEngine04 === undefined) throw new Error('the toolchain built another program')
   const bench = <T>(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<T> =>
-    answerOf<T>('raft-engine-rs', raftEngine04.command, ['bench', ...args], env)
+    runForJson<T>('raft-engine-rs', raftEngine04.command, ['bench', ...args], env)
   return {
     name: 'raft-engine-rs',
     load: (directory, load, watch) => bench<LoadResult>(['load', directory, ...loadArguments(load)], watch?.env),
@@ -66,20 +66,20 @@ export async function crateSide(): Promise<Side | { readonly missing: string }> 
 }
 
 /** Runs one trial in a Node process. */
-export async function runTurn<T>(
-  turn: Turn,
+export async function runTrial<T>(
+  trial: Trial,
   { nodeArguments = [], env = {} }: { nodeArguments?: readonly string[]; env?: Readonly<Record<string, string>> } = {},
 ): Promise<T> {
-  return answerOf<T>(
-    `${turn.side} ${turn.type}`,
+  return runForJson<T>(
+    `${trial.side} ${trial.type}`,
     process.execPath,
-    [...nodeArguments, turnPath, JSON.stringify(turn)],
+    [...nodeArguments, trialPath, JSON.stringify(trial)],
     env,
   )
 }
 
 /** Runs a command and parses the JSON line that it prints. */
-async function answerOf<T>(
+async function runForJson<T>(
   name: string,
   command: string,
   args: readonly string[],
@@ -87,20 +87,21 @@ async function answerOf<T>(
 ): Promise<T> {
   const clock = systemClock()
   const lines: string[] = []
-  let answer: string | undefined
-  let deadline = clock.after(maxTurnMs, () => program.signal('SIGKILL'))
-  const program = new ChildProgram(command, args, {
+  let resultLine: string | undefined
+  let deadline = clock.after(maxTrialMs, () => child.signal('SIGKILL'))
+  const child = new ChildProgram(command, args, {
     env,
     onLine: (line) => {
       lines.push(line)
       if (!line.startsWith('{')) return
-      answer = line
+      resultLine = line
       deadline.cancel()
-      deadline = clock.after(maxEndMs, () => program.signal('SIGKILL'))
+      deadline = clock.after(maxEndMs, () => child.signal('SIGKILL'))
     },
   })
-  const { code, signal } = await program.ended
+  const { code, signal } = await child.ended
   deadline.cancel()
-  if (answer === undefined) throw new Error(`${name} exited with ${signal ?? code}:\n${lines.slice(-20).join('\n')}`)
-  return JSON.parse(answer) as T
+  if (resultLine === undefined)
+    throw new Error(`${name} exited with ${signal ?? code}:\n${lines.slice(-20).join('\n')}`)
+  return JSON.parse(resultLine) as T
 }

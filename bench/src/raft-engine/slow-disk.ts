@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { hasProgram, runProgram } from '../kv/process.ts'
+import { hasCommand, runCommand } from '../kv/process.ts'
 
 const sourcePath = fileURLToPath(new URL('../../slow-disk/slow-disk.c', import.meta.url))
 
@@ -26,9 +26,9 @@ export interface SlowDisk {
 
 /** Builds the LD_PRELOAD library. Returns undefined without a C compiler, or on systems other than Linux. */
 export async function buildSlowDisk(directory: string): Promise<SlowDisk | undefined> {
-  if (process.platform !== 'linux' || !(await hasProgram('cc', '--version'))) return undefined
+  if (process.platform !== 'linux' || !(await hasCommand('cc', '--version'))) return undefined
   const library = join(directory, 'slow-disk.so')
-  await runProgram('cc', ['-O2', '-shared', '-fPIC', '-o', library, sourcePath], directory)
+  await runCommand('cc', ['-O2', '-shared', '-fPIC', '-o', library, sourcePath], directory)
   return {
     watch(delayUs) {
       const countFile = join(mkdtempSync(join(directory, 'syncs-')), 'count')

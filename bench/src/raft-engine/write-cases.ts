@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { below, type SeededRandom } from '@stratakv/core'
+import { randomBelow, type SeededRandom } from '@stratakv/core'
 import type { Report } from '../report.ts'
-import { type Figure, type Goals, median, tellFigure } from './comparison.ts'
+import { type CaseResult, type Goals, median, reportComparison } from './comparison.ts'
 import type { Load, LoadResult } from './load.ts'
 import type { Side } from './sides.ts'
 import type { SlowDisk } from './slow-disk.ts'
@@ -102,13 +102,13 @@ export function shapeName({ entryBytes, kind }: Pick<Load, 'entryBytes' | 'kind'
 
 /** Reports all metrics of one load on one disk. Returns the goals that were missed. */
 export async function compareWrites(test: WriteCase): Promise<readonly string[]> {
-  const atOnce = await measureRounds(test, test.load)
-  const slowest = Math.min(...[...atOnce.values()].map((results) => median(results.map(opsPerSecond))))
-  const paced = await measureRounds(test, { ...test.load, rate: Math.max(1, Math.floor(slowest * rateShare)) })
+  const closedLoop = await measureRounds(test, test.load)
+  const slowest = Math.min(...[...closedLoop.values()].map((results) => median(results.map(opsPerSecond))))
+  const fixedRate = await measureRounds(test, { ...test.load, rate: Math.max(1, Math.floor(slowest * rateShare)) })
   const shape = shapeName(test.load, test.disk)
   return metrics.flatMap((metric) => {
-    const results = metric.runs === 'fixed-rate' ? paced : atOnce
-    return tellFigure(test.report, figureOf(metric, shape, results))
+    const results = metric.runs === 'fixed-rate' ? fixedRate : closedLoop
+    return reportComparison(test.report, toCaseResult(metric, shape, results))
   })
 }
 
@@ -116,7 +116,7 @@ function opsPerSecond({ operations, seconds }: LoadResult): number {
   return operations / seconds
 }
 
-function figureOf(metric: Metric, shape: string, results: ReadonlyMap<string, readonly Measured[]>): Figure {
+function toCaseResult(metric: Metric, shape: string, results: ReadonlyMap<string, readonly Measured[]>): CaseResult {
   const shown = [...results].map(([side, measured]) => {
     const columns = new Map<string, number[]>()
     for (const result of measured) {
@@ -167,7 +167,7 @@ async function measureRounds(test: WriteCase, load: Load): Promise<ReadonlyMap<s
 export function shuffled<T>(items: readonly T[], random: SeededRandom): readonly T[] {
   const order = [...items]
   for (let last = order.length - 1; last > 0; last--) {
-    const drawn = below(random, last + 1)
+    const drawn = randomBelow(random, last + 1)
     const moved = order[last]!
     order[last] = order[drawn]!
     order[drawn] = moved

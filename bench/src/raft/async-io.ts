@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Bench, BenchContext } from '../bench.ts'
-import { runProgram } from '../kv/process.ts'
+import { runCommand } from '../kv/process.ts'
 import { buildSlowDisk } from '../raft-engine/slow-disk.ts'
 
 /** The output of one trial. */
-export interface AsyncTurnResult {
+export interface AsyncTrialResult {
   readonly opsPerSecond: number
   readonly p99Ms: number
   /** Delay of the event loop, which all three stores share. */
@@ -40,7 +40,7 @@ const disks: readonly Disk[] = [
 export const asyncIoBench: Bench = {
   name: 'async-io',
   summary: 'store-io-pool-size 0, 1 and 2: three stores with a hundred regions on disks with different sync latencies',
-  isDivisible: true,
+  hasParts: true,
   run,
 }
 
@@ -80,39 +80,39 @@ async function measure(
   disk: Disk,
   env: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const turn = async (poolSize: number, rate: number, round: number): Promise<AsyncTurnResult> => {
+  const trial = async (poolSize: number, rate: number, round: number): Promise<AsyncTrialResult> => {
     const script = fileURLToPath(new URL('async-trial.js', import.meta.url))
     const { seconds } = disk
     const args = [script, '--pool', poolSize, '--seconds', seconds, '--rate', rate, '--seed', seed + round].map(String)
-    return JSON.parse(await runProgram(process.execPath, args, '.', env)) as AsyncTurnResult
+    return JSON.parse(await runCommand(process.execPath, args, '.', env)) as AsyncTrialResult
   }
-  const paced = new Map<number, AsyncTurnResult[]>(poolSizes.map((poolSize) => [poolSize, []]))
-  const full = new Map<number, AsyncTurnResult[]>(poolSizes.map((poolSize) => [poolSize, []]))
-  const inTurns = async (results: typeof paced, rate: number) => {
+  const fixedRate = new Map<number, AsyncTrialResult[]>(poolSizes.map((poolSize) => [poolSize, []]))
+  const closedLoop = new Map<number, AsyncTrialResult[]>(poolSizes.map((poolSize) => [poolSize, []]))
+  const runRounds = async (results: typeof fixedRate, rate: number) => {
     for (let round = 0; round < disk.rounds; round++) {
-      for (const poolSize of poolSizes) results.get(poolSize)!.push(await turn(poolSize, rate, round))
+      for (const poolSize of poolSizes) results.get(poolSize)!.push(await trial(poolSize, rate, round))
     }
   }
-  if (disk.rate === undefined) await inTurns(full, 0)
-  const managed = [...full.values()].map((results) => median(results.map(({ opsPerSecond }) => opsPerSecond)))
-  const offered = disk.rate ?? Math.floor(Math.min(...managed.map((value) => value ?? 0)) / 2)
-  await inTurns(paced, offered)
+  if (disk.rate === undefined) await runRounds(closedLoop, 0)
+  const throughputs = [...closedLoop.values()].map((results) => median(results.map(({ opsPerSecond }) => opsPerSecond)))
+  const offered = disk.rate ?? Math.floor(Math.min(...throughputs.map((value) => value ?? 0)) / 2)
+  await runRounds(fixedRate, offered)
   report.note(`${disk.name}: latencies at ${offered} writes per second.`)
   const cases: readonly (readonly [
     string,
-    typeof paced,
+    typeof fixedRate,
     string,
     'lower' | 'higher',
-    (one: AsyncTurnResult) => number,
+    (one: AsyncTrialResult) => number,
   ])[] = [
-    ['write-p99', paced, 'ms', 'lower', ({ p99Ms }) => p99Ms],
-    ['write-throughput', full, 'ops/s', 'higher', ({ opsPerSecond }) => opsPerSecond],
-    ['loop-delay-p99', paced, 'ms', 'lower', ({ loopDelayP99Ms }) => loopDelayP99Ms],
-    ['elections', paced, 'elections', 'lower', ({ elections }) => elections],
+    ['write-p99', fixedRate, 'ms', 'lower', ({ p99Ms }) => p99Ms],
+    ['write-throughput', closedLoop, 'ops/s', 'higher', ({ opsPerSecond }) => opsPerSecond],
+    ['loop-delay-p99', fixedRate, 'ms', 'lower', ({ loopDelayP99Ms }) => loopDelayP99Ms],
+    ['elections', fixedRate, 'elections', 'lower', ({ elections }) => elections],
   ]
-  for (const [what, results, unit, better, figure] of cases) {
+  for (const [what, results, unit, better, metric] of cases) {
     const name = `${disk.name}/${what}`
-    const values = poolSizes.map((poolSize) => median(results.get(poolSize)!.map(figure)))
+    const values = poolSizes.map((poolSize) => median(results.get(poolSize)!.map(metric)))
     if (values.some((value) => value === undefined)) continue
     for (const [at, poolSize] of poolSizes.entries()) {
       const impl = poolSize === 0 ? 'inline' : `pool-${poolSize}`

@@ -76,8 +76,8 @@ ${ownConfig}`
 }
 
 async function voterCount(pdAddress: string): Promise<number> {
-  const answer = await fetch(`http://${pdAddress}/pd/api/v1/regions`)
-  const { regions } = (await answer.json()) as { regions: readonly { peers: readonly { role_name: string }[] }[] }
+  const response = await fetch(`http://${pdAddress}/pd/api/v1/regions`)
+  const { regions } = (await response.json()) as { regions: readonly { peers: readonly { role_name: string }[] }[] }
   return regions[0]?.peers.filter(({ role_name }) => role_name === 'Voter').length ?? 0
 }
 

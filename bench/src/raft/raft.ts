@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import type { Bench, BenchContext } from '../bench.ts'
 import { Clone } from '../clone.ts'
 import { buildDriver, type DriveResult, type Driver } from '../kv/driver.ts'
-import { hasProgram } from '../kv/process.ts'
+import { hasCommand } from '../kv/process.ts'
 import type { OtherBuild, ServerUnderTest } from '../kv/servers.ts'
-import { inOrderOfRound } from '../rounds.ts'
+import { rotateForRound } from '../rounds.ts'
 import { startEtcdCluster, startStrataCluster } from './clusters.ts'
 import { measureOverhead } from './single-replica.ts'
 
@@ -18,7 +18,7 @@ const callerCounts = [32, 256]
 export const raftBench: Bench = {
   name: 'raft',
   summary: 'Writes to three replicas against a three-member etcd; one replica on Raft against none',
-  isDivisible: true,
+  hasParts: true,
   comparesBuilds: true,
   run,
 }
@@ -34,18 +34,18 @@ async function run(context: BenchContext): Promise<void> {
   })
   if (context.wants('single-replica-overhead')) await measureOverhead(context)
   if (!context.wants('write-throughput') && !context.wants('write-p99')) return
-  if (!(await hasProgram('go', 'version'))) {
+  if (!(await hasCommand('go', 'version'))) {
     report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
     return
   }
-  const hasPeer = await hasProgram('etcd', '--version')
-  if (!hasPeer) report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
+  const hasEtcd = await hasCommand('etcd', '--version')
+  if (!hasEtcd) report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
   using clone = against === undefined ? undefined : await Clone.built(against)
   const build = clone && { commit: against!, command: clone.command }
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-raft-'))
   try {
     const driver = await buildDriver(directory)
-    await compare(context, driver, directory, { hasPeer, build })
+    await compare(context, driver, directory, { hasEtcd, build })
     report.note(
       'Three servers of each side, and the driver, share the cores of this machine; only one side is driven at a time.',
     )
@@ -60,7 +60,7 @@ async function compare(
   context: BenchContext,
   driver: Driver,
   directory: string,
-  { hasPeer, build }: { readonly hasPeer: boolean; readonly build: OtherBuild | undefined },
+  { hasEtcd, build }: { readonly hasEtcd: boolean; readonly build: OtherBuild | undefined },
 ): Promise<void> {
   const { quick, report, seed } = context
   const roundCount = quick ? 1 : 5
@@ -68,21 +68,22 @@ async function compare(
   const recordCount = recordCountOf(context)
   const servers: ServerUnderTest[] = []
   try {
-    const place = (name: string) => {
+    const serverDirectory = (name: string) => {
       mkdirSync(join(directory, name))
       return join(directory, name)
     }
-    servers.push(await startStrataCluster(place('stratakv'), replicaCount))
-    if (build !== undefined) servers.push(await startStrataCluster(place(build.commit), replicaCount, { build }))
-    if (hasPeer) servers.push(await startEtcdCluster(place('etcd'), replicaCount))
+    servers.push(await startStrataCluster(serverDirectory('stratakv'), replicaCount))
+    if (build !== undefined)
+      servers.push(await startStrataCluster(serverDirectory(build.commit), replicaCount, { build }))
+    if (hasEtcd) servers.push(await startEtcdCluster(serverDirectory('etcd'), replicaCount))
     const common = { operation: 'raw-put', recordCount, valueBytes, durationMs, seed } as const
     for (const server of servers) {
       await driver.drive(server, { ...common, operation: 'load', callerCount: 64 })
     }
-    const inTurns = async (callerCount: number, ratePerSecond: number) => {
+    const runRounds = async (callerCount: number, ratePerSecond: number) => {
       const results = new Map<string, DriveResult[]>(servers.map(({ impl }) => [impl, []]))
       for (let round = 0; round < roundCount; round++) {
-        for (const server of inOrderOfRound(servers, round)) {
+        for (const server of rotateForRound(servers, round)) {
           const drive = { ...common, callerCount, ratePerSecond, warmupMs: durationMs / 8, seed: seed + round }
           results.get(server.impl)!.push(await driver.drive(server, drive))
         }
@@ -91,16 +92,16 @@ async function compare(
     }
     let slowest = Number.POSITIVE_INFINITY
     for (const callerCount of callerCounts) {
-      const results = await inTurns(callerCount, 0)
+      const results = await runRounds(callerCount, 0)
       const name = `write-throughput/${callerCount}`
-      tell(context, name, results, 'ops/s', 'higher', ({ opsPerSecond }) => opsPerSecond)
+      reportResults(context, name, results, 'ops/s', 'higher', ({ opsPerSecond }) => opsPerSecond)
       if (callerCount === callerCounts.at(-1)) {
         slowest = Math.min(...[...results.values()].map((all) => median(all.map(({ opsPerSecond }) => opsPerSecond))))
       }
     }
     const offered = Math.floor(slowest / 2)
-    const results = await inTurns(callerCounts.at(-1)!, offered)
-    tell(context, 'write-p99', results, 'ms', 'lower', ({ p99Ms }) => p99Ms)
+    const results = await runRounds(callerCounts.at(-1)!, offered)
+    reportResults(context, 'write-p99', results, 'ms', 'lower', ({ p99Ms }) => p99Ms)
     report.note(
       `write-p99 is at ${offered} writes per second, half of the slower side’s throughput, measured from each scheduled start.`,
     )
@@ -113,17 +114,17 @@ function recordCountOf({ quick }: BenchContext): number {
   return quick ? 500 : 10_000
 }
 
-function tell(
+function reportResults(
   { report }: BenchContext,
   name: string,
   results: ReadonlyMap<string, readonly DriveResult[]>,
   unit: string,
   better: 'higher' | 'lower',
-  figure: (result: DriveResult) => number,
+  metric: (result: DriveResult) => number,
 ): void {
   const values = new Map<string, number>()
   for (const [impl, all] of results) {
-    const value = median(all.map(figure))
+    const value = median(all.map(metric))
     values.set(impl, value)
     const shown = {
       'ops/s': median(all.map(({ opsPerSecond }) => opsPerSecond)).toFixed(0),

@@ -2,10 +2,10 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import {
-  below,
   type Kv,
   type KvEngine,
   type Region,
+  randomBelow,
   type StoreId,
   seededRandom,
   systemClock,
@@ -46,27 +46,27 @@ export async function measureOverhead({ report, quick, seed }: BenchContext): Pr
   const sides: Side[] = []
   try {
     sides.push(await openRaft(join(directory, 'raft')), await openLocal(join(directory, 'local')))
-    const turnMs = quick ? 100 : 500
+    const trialMs = quick ? 100 : 500
     const rounds = quick ? 2 : 21
     const random = seededRandom(seed)
     for (const load of loads) {
       const samples = new Map<string, number[]>(sides.map(({ impl }) => [impl, []]))
-      for (const side of sides) await writeFor(side, load, turnMs, random.fork('warm-up'))
+      for (const side of sides) await writeFor(side, load, trialMs, random.fork('warm-up'))
       for (let round = 0; round < rounds; round++) {
         for (const side of round % 2 === 0 ? sides : sides.toReversed()) {
-          const latencies = await writeFor(side, load, turnMs, random)
+          const latencies = await writeFor(side, load, trialMs, random)
           samples.get(side.impl)!.push(...latencies)
         }
       }
       const name = `single-replica-overhead/${load.name}`
-      const figures = [...samples].map(([impl, all]) => {
+      const medians = [...samples].map(([impl, all]) => {
         const sorted = all.sort((left, right) => left - right)
-        const at = (part: number) => sorted[Math.floor(sorted.length * part)]!
+        const at = (fraction: number) => sorted[Math.floor(sorted.length * fraction)]!
         const shown = { 'p50 ms': at(0.5).toFixed(3), 'p99 ms': at(0.99).toFixed(3) }
         report.measure({ case: name, impl, value: at(0.5), unit: 'ms', better: 'lower', shown })
         return at(0.5)
       })
-      report.ratio({ case: name, ratio: figures[0]! / figures[1]!, against: 'local', better: 'lower' })
+      report.ratio({ case: name, ratio: medians[0]! / medians[1]!, against: 'local', better: 'lower' })
     }
   } finally {
     for (const side of sides) await side.close()
@@ -83,11 +83,11 @@ async function writeFor(
 ): Promise<number[]> {
   const latencies: number[] = []
   const end = performance.now() + durationMs
-  const value = Uint8Array.from({ length: valueBytes }, () => below(random, 256))
+  const value = Uint8Array.from({ length: valueBytes }, () => randomBelow(random, 256))
   await Promise.all(
     Array.from({ length: callerCount }, async () => {
       for (let now = performance.now(); now < end; ) {
-        const key = new TextEncoder().encode(`key ${below(random, keyCount)}`)
+        const key = new TextEncoder().encode(`key ${randomBelow(random, keyCount)}`)
         await kv.write({ regionId: region.id }, [{ type: 'put', cf: 'default', key, value }])
         if (readsBack) await readBack(kv, region, key)
         const done = performance.now()
@@ -137,7 +137,7 @@ async function openRaft(directory: string): Promise<Side> {
       random: systemRandom(),
       checksum: createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
       transport: { send() {}, sendSnapshot() {} },
-      schedule: (turn) => setImmediate(turn),
+      schedule: (task) => setImmediate(task),
     },
     raftStoreOptions(completeConfig({}), { storeId, snapshotDirectory: `${directory}-snap` }),
   )

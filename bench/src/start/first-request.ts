@@ -13,18 +13,18 @@ const options = { timeoutMs: 10_000 }
 export function putAndGetTikv(placementDriver: string): Promise<void> {
   return withRpc(async (rpc) => {
     const { header } = await rpc.unary(placementDriver, pdMethods.getMembers, GetMembersRequest.create(), options)
-    const asked = RequestHeader.create({ clusterId: header!.clusterId })
+    const requestHeader = RequestHeader.create({ clusterId: header!.clusterId })
     const route = await rpc.unary(
       placementDriver,
       pdMethods.getRegion,
-      GetRegionRequest.create({ header: asked, regionKey: key }),
+      GetRegionRequest.create({ header: requestHeader, regionKey: key }),
       options,
     )
     const peer = route.region!.peers[0]!
     const { store } = await rpc.unary(
       placementDriver,
       pdMethods.getStore,
-      GetStoreRequest.create({ header: asked, storeId: peer.storeId }),
+      GetStoreRequest.create({ header: requestHeader, storeId: peer.storeId }),
       options,
     )
     const context = Context.create({ regionId: route.region!.id, regionEpoch: route.region!.regionEpoch, peer })

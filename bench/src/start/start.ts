@@ -1,18 +1,19 @@
 import { accessSync, constants, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { below, type Random } from '@stratakv/core'
+import { type Random, randomBelow } from '@stratakv/core'
 import { seededRandom } from '@stratakv/testkit'
 import type { Bench, BenchContext } from '../bench.ts'
 import { Clone } from '../clone.ts'
-import { hasProgram } from '../kv/process.ts'
-import type { Turn } from './turn.ts'
-import { commandPath, etcdTurn, firstNodeTurn, playgroundTurn, warmNodeTurn } from './turns.ts'
+import { hasCommand } from '../kv/process.ts'
+import type { Trial } from './trial.ts'
+import { commandPath, etcdTrial, firstNodeTrial, playgroundTrial, warmNodeTrial } from './trials.ts'
 
 /** Start-up and shutdown time: how long a test waits for its own store. */
 export const startBench: Bench = {
   name: 'start',
-  summary: 'start, serve a put and a get over gRPC, stop: in memory, in-process and as a separate process, against etcd',
+  summary:
+    'start, serve a put and a get over gRPC, stop: in memory, in-process and as a separate process, against etcd',
   comparesBuilds: true,
   run,
 }
@@ -37,46 +38,51 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
     stratakv: 'in memory; the client queries PD for the region and the store first',
     etcd: `a process, one member, an empty directory ${root === tmpdir() ? 'on disk' : 'in memory (tmpfs)'}`,
   })
-  const hasPeer = await hasProgram('etcd', '--version')
-  if (!hasPeer) report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
+  const hasEtcd = await hasCommand('etcd', '--version')
+  if (!hasEtcd) report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
   const directory = mkdtempSync(join(root, 'stratakv-bench-start-'))
   using other = against === undefined ? undefined : await Clone.built(against)
   const loadedMs: number[] = []
   /** Times until the command reports that it is ready, for this commit and for the `--against` commit. */
   const readyMs = { ours: [] as number[], theirs: [] as number[] }
-  const sides: Record<Case | 'etcd', () => Promise<Turn>> = {
-    'in-process': warmNodeTurn,
+  const sides: Record<Case | 'etcd', () => Promise<Trial>> = {
+    'in-process': warmNodeTrial,
     'in-process-first': async () => {
-      const turn = await firstNodeTurn()
-      loadedMs.push(turn.loadedMs)
-      return turn
+      const trial = await firstNodeTrial()
+      loadedMs.push(trial.loadedMs)
+      return trial
     },
     process: async () => {
-      const turn = await playgroundTurn(commandPath)
-      readyMs.ours.push(turn.readyMs)
+      const trial = await playgroundTrial(commandPath)
+      readyMs.ours.push(trial.readyMs)
       if (other !== undefined) {
-        const { readyMs: theirs } = await playgroundTurn(other.command)
+        const { readyMs: theirs } = await playgroundTrial(other.command)
         readyMs.theirs.push(theirs)
       }
-      return turn
+      return trial
     },
-    etcd: () => etcdTurn(directory),
+    etcd: () => etcdTrial(directory),
   }
-  const names = (Object.keys(sides) as (Case | 'etcd')[]).filter((name) => hasPeer || name !== 'etcd')
-  const turns = new Map<string, Turn[]>(names.map((name) => [name, []]))
+  const names = (Object.keys(sides) as (Case | 'etcd')[]).filter((name) => hasEtcd || name !== 'etcd')
+  const trials = new Map<string, Trial[]>(names.map((name) => [name, []]))
   try {
-    for (let count = 0; count < warmupCount; count++) await warmNodeTurn()
+    for (let count = 0; count < warmupCount; count++) await warmNodeTrial()
     const random = seededRandom(seed)
     for (let round = 0; round < roundCount; round++) {
-      for (const name of shuffled(names, random)) turns.get(name)!.push(await sides[name]())
+      for (const name of shuffled(names, random)) trials.get(name)!.push(await sides[name]())
     }
   } finally {
     rmSync(directory, { recursive: true, force: true })
   }
   for (const name of Object.keys(cases) as Case[]) {
-    const ours = tell(name, 'stratakv', turns.get(name)!)
-    if (!hasPeer) continue
-    report.ratio({ case: name, ratio: ours / tell(name, 'etcd', turns.get('etcd')!), against: 'etcd', better: 'lower' })
+    const ours = reportResults(name, 'stratakv', trials.get(name)!)
+    if (!hasEtcd) continue
+    report.ratio({
+      case: name,
+      ratio: ours / reportResults(name, 'etcd', trials.get('etcd')!),
+      against: 'etcd',
+      better: 'lower',
+    })
   }
   const [ours, theirs] = [median(readyMs.ours), median(readyMs.theirs)]
   report.measure({ case: 'process-ready', impl: 'stratakv', value: ours, unit: 'ms', better: 'lower' })
@@ -85,17 +91,17 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
     report.ratio({ case: 'process-ready', ratio: ours / theirs, against, better: 'lower' })
   }
   report.note('process-ready: the same command, until it reports that it is ready.')
-  for (const [name, says] of Object.entries(cases)) report.note(`${name}: ${says}.`)
+  for (const [name, description] of Object.entries(cases)) report.note(`${name}: ${description}.`)
   report.note(
     `Loading the packages in a fresh process took ${median(loadedMs).toFixed(0)} ms. etcd is a process in every case.`,
   )
 
-  function tell(name: Case, impl: string, measured: readonly Turn[]): number {
-    const value = median(measured.map(({ answeredMs, stoppedMs }) => answeredMs + stoppedMs))
+  function reportResults(name: Case, impl: string, measured: readonly Trial[]): number {
+    const value = median(measured.map(({ respondedMs, stoppedMs }) => respondedMs + stoppedMs))
     const shown = {
-      'responded ms': median(measured.map(({ answeredMs }) => answeredMs)).toFixed(1),
+      'responded ms': median(measured.map(({ respondedMs }) => respondedMs)).toFixed(1),
       'stopped ms': median(measured.map(({ stoppedMs }) => stoppedMs)).toFixed(1),
-      'slowest ms': Math.max(...measured.map(({ answeredMs, stoppedMs }) => answeredMs + stoppedMs)).toFixed(1),
+      'slowest ms': Math.max(...measured.map(({ respondedMs, stoppedMs }) => respondedMs + stoppedMs)).toFixed(1),
     }
     report.measure({ case: name, impl, value, unit: 'ms', better: 'lower', shown })
     return value
@@ -119,7 +125,7 @@ function median(values: readonly number[]): number {
 function shuffled<T>(values: readonly T[], random: Random): T[] {
   const order = [...values]
   for (let last = order.length - 1; last > 0; last--) {
-    const drawn = below(random, last + 1)
+    const drawn = randomBelow(random, last + 1)
     const moved = order[last]!
     order[last] = order[drawn]!
     order[drawn] = moved

@@ -3,7 +3,7 @@ import { MiB, noTelemetry, systemClock, systemRandom } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { startRpcServer } from '@stratakv/grpc'
 import { openPlacementDriver } from '@stratakv/pd-scheduler'
-import { pdServices } from '@stratakv/pd-scheduler/edge'
+import { pdServices } from '@stratakv/pd-scheduler/service'
 import { countingFileSystem } from '@stratakv/testkit'
 
 /** What the process has used since it started. */
@@ -16,7 +16,7 @@ export interface Usage {
 
 const clock = systemClock()
 const telemetry = noTelemetry()
-const fs = countingFileSystem(createNodeFileSystem(), { maxLogCount: 1 })
+const fs = countingFileSystem(createNodeFileSystem(), { maxLogEntries: 1 })
 const placementDriver = await openPlacementDriver(
   { fs, clock, random: systemRandom(), telemetry },
   { directory: `${process.argv[2]!}/pd`, clientUrls: [] },
@@ -30,7 +30,7 @@ const server = await startRpcServer(
   { host: '127.0.0.1', port: 0, maxReceiveBytes: MiB(150), maxConcurrentStreams: 1024 },
 )
 const address = `127.0.0.1:${server.port}`
-placementDriver.announce([`http://${address}`])
+placementDriver.setClientUrls([`http://${address}`])
 
 function usage(): Usage {
   const { user, system } = process.cpuUsage()

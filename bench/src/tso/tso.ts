@@ -59,11 +59,9 @@ async function run({ report, quick }: BenchContext): Promise<void> {
       for (let round = 0; round < roundCount; round++) {
         rounds.push(await measure(clients.all, placementDriver, roundMs))
       }
-      tell(report, `clients-${clientCount}`, rounds)
+      reportResults(report, `clients-${clientCount}`, rounds)
     }
-    report.note(
-      'timestamps/CPU s: the capacity of one PD core. timestamps/s: the rate that this run requested;',
-    )
+    report.note('timestamps/CPU s: the capacity of one PD core. timestamps/s: the rate that this run requested;')
     report.note('the callers share one process, which is the bottleneck.')
   } finally {
     if (placementDriver.connected) {
@@ -74,17 +72,17 @@ async function run({ report, quick }: BenchContext): Promise<void> {
   }
 }
 
-function tell(report: BenchContext['report'], name: string, rounds: readonly Round[]): void {
-  const middle = (read: (round: Round) => number) => {
+function reportResults(report: BenchContext['report'], name: string, rounds: readonly Round[]): void {
+  const medianOf = (read: (round: Round) => number) => {
     const values = rounds.map(read).toSorted((left, right) => left - right)
     return values[Math.floor(values.length / 2)]!
   }
   const shown = {
-    'p50 ms': middle(({ p50Ms }) => p50Ms).toFixed(2),
-    'p99 ms': middle(({ p99Ms }) => p99Ms).toFixed(2),
+    'p50 ms': medianOf(({ p50Ms }) => p50Ms).toFixed(2),
+    'p99 ms': medianOf(({ p99Ms }) => p99Ms).toFixed(2),
   }
-  const [perCpuSecond, perSecond] = [middle((round) => round.perCpuSecond), middle((round) => round.perSecond)]
-  const durableWrites = middle((round) => round.durableWritesPerMinute)
+  const [perCpuSecond, perSecond] = [medianOf((round) => round.perCpuSecond), medianOf((round) => round.perSecond)]
+  const durableWrites = medianOf((round) => round.durableWritesPerMinute)
   const impl = 'stratakv'
   report.measure({ case: `${name}/core`, impl, value: perCpuSecond, unit: 'timestamps/CPU s', better: 'higher' })
   report.measure({ case: `${name}/clock`, impl, value: perSecond, unit: 'timestamps/s', better: 'higher', shown })
@@ -121,15 +119,15 @@ async function measure(
   const startedAt = performance.now()
   const endsAt = startedAt + durationMs
   const caller = async (index: number) => {
-    for (let askedAt = performance.now(); askedAt < endsAt; ) {
+    for (let requestedAt = performance.now(); requestedAt < endsAt; ) {
       const timestamp = await clients[index]!.timestamps(1)
       // A client serves its callers in order, so each timestamp must exceed the previous one, whichever caller
       // received it.
       if (timestamp <= greatest[index]!) throw new Error(`timestamp ${timestamp} was returned after ${greatest[index]}`)
       greatest[index] = timestamp
       const now = performance.now()
-      waitsMs.push(now - askedAt)
-      askedAt = now
+      waitsMs.push(now - requestedAt)
+      requestedAt = now
     }
   }
   await Promise.all(Array.from({ length: callerCount }, (_, each) => caller(each % clients.length)))

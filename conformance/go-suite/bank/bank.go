@@ -56,7 +56,7 @@ type bank struct {
 	undetermined atomic.Int64
 	deadlocks    atomic.Int64
 	aborted      atomic.Int64
-	looks        atomic.Int64
+	audits       atomic.Int64
 	handovers    atomic.Int64
 }
 
@@ -77,7 +77,7 @@ func Run(pd string, seconds int, seed int64, rev revision.Revision) int {
 		return b.run(ctx, leaders.Driver(pd), open, seed)
 	})
 	fmt.Printf("note bank: %d transfers, %d deadlocks, %d aborted, %d without a known outcome, %d audits, %d changes of the leader\n",
-		b.moved.Load(), b.deadlocks.Load(), b.aborted.Load(), b.undetermined.Load(), b.looks.Load(), b.handovers.Load())
+		b.moved.Load(), b.deadlocks.Load(), b.aborted.Load(), b.undetermined.Load(), b.audits.Load(), b.handovers.Load())
 	return list.ExitCode()
 }
 
@@ -101,12 +101,12 @@ func (b *bank) run(ctx context.Context, driver leaders.Driver, open time.Duratio
 		})
 	}
 	for teller := range tellerCount {
-		dice := rand.New(rand.NewSource(seed*1000 + int64(teller)))
-		work(func() error { return b.transfer(ctx, dice) })
+		rng := rand.New(rand.NewSource(seed*1000 + int64(teller)))
+		work(func() error { return b.transfer(ctx, rng) })
 	}
 	work(func() error {
 		_, err := b.audit(ctx)
-		b.looks.Add(1)
+		b.audits.Add(1)
 		return err
 	})
 	work(func() error {
@@ -151,23 +151,23 @@ func (b *bank) openAccounts(ctx context.Context) error {
 }
 
 // transfer moves money once, or aborts on a conflict.
-func (b *bank) transfer(ctx context.Context, dice *rand.Rand) error {
-	from := dice.Intn(accountCount)
-	if dice.Float64() < hotShare {
-		from = dice.Intn(hotCount)
+func (b *bank) transfer(ctx context.Context, rng *rand.Rand) error {
+	from := rng.Intn(accountCount)
+	if rng.Float64() < hotShare {
+		from = rng.Intn(hotCount)
 	}
-	to := (from + 1 + dice.Intn(accountCount-1)) % accountCount
-	if dice.Intn(2) == 0 {
+	to := (from + 1 + rng.Intn(accountCount-1)) % accountCount
+	if rng.Intn(2) == 0 {
 		from, to = to, from
 	}
 	txn, err := locking.Begin(b.client)
 	if err != nil {
 		return err
 	}
-	mode := dice.Intn(3)
+	mode := rng.Intn(3)
 	txn.SetEnableAsyncCommit(mode == 1)
 	txn.SetEnable1PC(mode == 2)
-	amount := int64(dice.Intn(100))
+	amount := int64(rng.Intn(100))
 	// Locked in the order of the transfer, not of the keys, so that deadlocks happen.
 	for _, step := range []struct {
 		key    []byte

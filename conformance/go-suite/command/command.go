@@ -11,8 +11,8 @@ import (
 	"stratakv/conformance/go-suite/bank"
 	"stratakv/conformance/go-suite/counters"
 	"stratakv/conformance/go-suite/journal"
-	"stratakv/conformance/go-suite/moveload"
-	"stratakv/conformance/go-suite/neighbours"
+	"stratakv/conformance/go-suite/migration"
+	"stratakv/conformance/go-suite/neighbors"
 	"stratakv/conformance/go-suite/rawapi"
 	"stratakv/conformance/go-suite/revision"
 	"stratakv/conformance/go-suite/txnapi"
@@ -23,16 +23,16 @@ const usage = `usage: PROGRAM COMMAND --pd HOST:PORT [flags]
   raw              every method of the raw API
   txn              optimistic transactions, scans, what dead clients leave behind
   pessimistic      pessimistic transactions: locks, waits, deadlocks
-  neighbours       three applications in one cluster of API V2, each with its own keys
-  leader-change    what becomes of pessimistic locks when the leader changes
+  neighbors        three applications in one cluster of API V2, each with its own keys
+  leader-change    what happens to pessimistic locks when the leader changes
   stale-reads      older data, read from any replica
   bank             money moves between contended accounts, and leaders change every second
-  counters         two processes bump shared counters; nothing may be lost
+  counters         two processes increment shared counters; nothing may be lost
   counters-worker  one of these processes
   verify           scan go-ycsb's table: count and contents
   journal-write    write until SIGTERM, and keep a journal of what was acknowledged
   journal-check    find every acknowledged write
-  move-load        read and write while a cluster moves to API V2, as standard input says`
+  migration-load   read and write while a cluster migrates to API V2, controlled by standard input`
 
 // Main ends the process.
 func Main(rev revision.Revision) {
@@ -41,7 +41,7 @@ func Main(rev revision.Revision) {
 		os.Exit(2)
 	}
 	flags := flag.NewFlagSet(os.Args[1], flag.ExitOnError)
-	pd := flags.String("pd", "127.0.0.1:2379", "the placement driver")
+	pd := flags.String("pd", "127.0.0.1:2379", "address of PD")
 	version := flags.String("api", "v1", "the server's API version: v1, v1ttl or v2; for raw, txn, pessimistic and verify")
 	keyspace := flags.String("keyspace", "", "of an application in V2; by default DEFAULT")
 	mode := flags.String("mode", "raw", "raw or txn; for counters-worker, how to increment")
@@ -50,7 +50,7 @@ func Main(rev revision.Revision) {
 	worker := flags.String("other-worker", "", "the second process of counters; by default this program again")
 	journalPath := flags.String("journal", "", "the file of acknowledged writes")
 	callers := flags.Int("callers", 16, "number of concurrent writers")
-	opsPerSecond := flags.Int("ops-per-second", 1000, "requests of move-load")
+	opsPerSecond := flags.Int("ops-per-second", 1000, "requests of migration-load")
 	var shape ycsbtable.Shape
 	flags.StringVar(&shape.Table, "table", "usertable", "go-ycsb's table")
 	flags.IntVar(&shape.RecordCount, "records", 1000, "how many records were loaded")
@@ -74,8 +74,8 @@ func Main(rev revision.Revision) {
 		os.Exit(txnapi.Run(*pd, api, rev))
 	case "pessimistic":
 		os.Exit(txnapi.RunPessimistic(*pd, api, rev))
-	case "neighbours":
-		os.Exit(neighbours.Run(*pd, api, rev))
+	case "neighbors":
+		os.Exit(neighbors.Run(*pd, api, rev))
 	case "leader-change":
 		os.Exit(txnapi.RunLeaderChange(*pd, rev))
 	case "stale-reads":
@@ -97,8 +97,8 @@ func Main(rev revision.Revision) {
 		orExit(journal.Write(*pd, *mode, *journalPath, *callers))
 	case "journal-check":
 		os.Exit(journal.Check(*pd, *mode, *journalPath))
-	case "move-load":
-		orExit(moveload.Run(moveload.Options{
+	case "migration-load":
+		orExit(migration.Run(migration.Options{
 			PD: *pd, RecordCount: shape.RecordCount, OpsPerSecond: *opsPerSecond, Callers: *callers, Seed: *seed,
 		}))
 	default:

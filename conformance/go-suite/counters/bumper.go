@@ -17,8 +17,8 @@ import (
 // callersPerWorker is the number of concurrent callers in each process.
 const callersPerWorker = 8
 
-// patience is how long a caller keeps trying after the end for its first successful increment.
-const patience = 30 * time.Second
+// gracePeriod is how long a caller keeps trying after the end for its first successful increment.
+const gracePeriod = 30 * time.Second
 
 // bumper implements one way to increment counters.
 type bumper struct {
@@ -112,20 +112,20 @@ func (b *bumper) bumpUntil(end time.Time, seed int64) (outcome, error) {
 	var group sync.WaitGroup
 	failures := make(chan error, callersPerWorker)
 	for caller := range callersPerWorker {
-		dice := rand.New(rand.NewSource(seed*1000 + int64(caller)))
+		rng := rand.New(rand.NewSource(seed*1000 + int64(caller)))
 		group.Go(func() {
 			var own outcome
 			// On a busy machine a caller can lose every race until the others stop.
 			isDue := func() bool {
 				now := time.Now()
-				return now.Before(end) || (own.acknowledged == 0 && now.Before(end.Add(patience)))
+				return now.Before(end) || (own.acknowledged == 0 && now.Before(end.Add(gracePeriod)))
 			}
 			for isDue() {
 				bump := b.bumpTwo
 				if b.raw != nil {
 					bump = b.bumpOne
 				}
-				if err := bump(ctx, dice, &own); err != nil {
+				if err := bump(ctx, rng, &own); err != nil {
 					failures <- err
 					return
 				}
@@ -143,15 +143,15 @@ func (b *bumper) bumpUntil(end time.Time, seed int64) (outcome, error) {
 }
 
 // bumpTwo increments two different counters in one transaction. The caller retries on a conflict.
-func (b *bumper) bumpTwo(ctx context.Context, dice *rand.Rand, own *outcome) error {
+func (b *bumper) bumpTwo(ctx context.Context, rng *rand.Rand, own *outcome) error {
 	txn, err := b.txn.Begin()
 	if err != nil {
 		return err
 	}
 	txn.SetEnableAsyncCommit(b.mode == "async-commit")
 	txn.SetEnable1PC(b.mode == "one-phase")
-	first := dice.Intn(counterCount)
-	second := (first + 1 + dice.Intn(counterCount-1)) % counterCount
+	first := rng.Intn(counterCount)
+	second := (first + 1 + rng.Intn(counterCount-1)) % counterCount
 	for _, i := range []int{first, second} {
 		held, err := b.rev.Get(ctx, txn, b.key(i))
 		if err != nil {
@@ -178,8 +178,8 @@ func (b *bumper) bumpTwo(ctx context.Context, dice *rand.Rand, own *outcome) err
 }
 
 // bumpOne increments one counter by compare-and-swap, once. A swap that failed in transit may have happened.
-func (b *bumper) bumpOne(ctx context.Context, dice *rand.Rand, own *outcome) error {
-	key := b.key(dice.Intn(counterCount))
+func (b *bumper) bumpOne(ctx context.Context, rng *rand.Rand, own *outcome) error {
+	key := b.key(rng.Intn(counterCount))
 	held, err := b.raw.Get(ctx, key)
 	if err != nil {
 		return err

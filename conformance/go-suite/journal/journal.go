@@ -27,10 +27,10 @@ const (
 func contentOf(key string, number int) []byte {
 	hash := fnv.New64a()
 	fmt.Fprintf(hash, "%s %d", key, number)
-	dice := splitmix(hash.Sum64())
+	rng := splitmix(hash.Sum64())
 	content := fmt.Appendf(nil, "%d ", number)
-	for range 16 + dice.next()%1000 {
-		content = append(content, byte(dice.next()>>56))
+	for range 16 + rng.next()%1000 {
+		content = append(content, byte(rng.next()>>56))
 	}
 	return content
 }

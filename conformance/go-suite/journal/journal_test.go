@@ -10,14 +10,14 @@ import (
 	"testing"
 )
 
-func TestAValueTellsItsNumberAndAnyDamage(t *testing.T) {
+func TestAValueTellsItsNumberAndAnyCorruption(t *testing.T) {
 	content := contentOf("k", 17)
 	if number, err := numberOf("k", content); err != nil || number != 17 {
 		t.Fatalf("got %d, %v", number, err)
 	}
-	damaged := bytes.Clone(content)
-	damaged[len(damaged)-1] ^= 1
-	for name, bad := range map[string][]byte{"damaged": damaged, "cut": content[:len(content)-1], "empty": nil} {
+	corrupted := bytes.Clone(content)
+	corrupted[len(corrupted)-1] ^= 1
+	for name, bad := range map[string][]byte{"corrupted": corrupted, "cut": content[:len(content)-1], "empty": nil} {
 		if _, err := numberOf("k", bad); err == nil {
 			t.Errorf("%s: not noticed", name)
 		}
@@ -75,7 +75,7 @@ func (m memory) each(_ context.Context, prefix string, visit func(string, []byte
 
 func (m memory) close() {}
 
-func TestACheckerNoticesWhatIsLostOldOrDamaged(t *testing.T) {
+func TestACheckerNoticesWhatIsLostOldOrCorrupted(t *testing.T) {
 	unique, latest := uniquePrefix+"000/1", latestPrefix+"000/0"
 	for _, each := range []struct {
 		name  string

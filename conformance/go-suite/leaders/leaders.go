@@ -1,4 +1,4 @@
-// Package leaders moves leaders through the HTTP API of the placement driver, as pd-ctl does.
+// Package leaders moves leaders through the HTTP API of PD, as pd-ctl does.
 package leaders
 
 import (
@@ -13,7 +13,7 @@ import (
 
 const poll = 20 * time.Millisecond
 
-// Driver is a placement driver at an address such as 127.0.0.1:2379.
+// Driver is PD at an address such as 127.0.0.1:2379.
 type Driver string
 
 type peer struct {
@@ -48,7 +48,7 @@ func (d Driver) Transfer(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if _, err := d.ask(ctx, http.MethodPost, "operators", order); err != nil {
+	if _, err := d.request(ctx, http.MethodPost, "operators", order); err != nil {
 		return err
 	}
 	return d.wait(ctx, func(leader uint64) bool { return leader == target })
@@ -74,23 +74,23 @@ func (d Driver) wait(ctx context.Context, isExpected func(leader uint64) bool) e
 }
 
 func (d Driver) firstRegion(ctx context.Context) (region, error) {
-	answer, err := d.ask(ctx, http.MethodGet, "regions", nil)
+	resp, err := d.request(ctx, http.MethodGet, "regions", nil)
 	if err != nil {
 		return region{}, err
 	}
 	var all struct {
 		Regions []region `json:"regions"`
 	}
-	if err := json.Unmarshal(answer, &all); err != nil {
+	if err := json.Unmarshal(resp, &all); err != nil {
 		return region{}, err
 	}
 	if len(all.Regions) == 0 {
-		return region{}, fmt.Errorf("no regions in %s", answer)
+		return region{}, fmt.Errorf("no regions in %s", resp)
 	}
 	return all.Regions[0], nil
 }
 
-func (d Driver) ask(ctx context.Context, method, path string, body []byte) ([]byte, error) {
+func (d Driver) request(ctx context.Context, method, path string, body []byte) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, method, fmt.Sprintf("http://%s/pd/api/v1/%s", d, path), bytes.NewReader(body))
 	if err != nil {
 		return nil, err
@@ -100,9 +100,9 @@ func (d Driver) ask(ctx context.Context, method, path string, body []byte) ([]by
 		return nil, err
 	}
 	defer response.Body.Close()
-	answer, err := io.ReadAll(response.Body)
+	resp, err := io.ReadAll(response.Body)
 	if err == nil && response.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s %s: %s: %s", method, path, response.Status, answer)
+		err = fmt.Errorf("%s %s: %s: %s", method, path, response.Status, resp)
 	}
-	return answer, err
+	return resp, err
 }

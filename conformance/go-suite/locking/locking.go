@@ -45,12 +45,12 @@ func ForUpdate(
 		}
 		values := make(map[string][]byte, len(keys))
 		for _, key := range keys {
-			answer, found := request.Values[string(key)]
+			resp, found := request.Values[string(key)]
 			if !found {
 				return nil, fmt.Errorf("no result for the locked key %q", key)
 			}
-			if answer.Exists {
-				values[string(key)] = answer.Value
+			if resp.Exists {
+				values[string(key)] = resp.Value
 			}
 		}
 		return values, nil

@@ -23,7 +23,7 @@ const (
 	manyKeys = 1200
 )
 
-// Run calls every raw method against the cluster behind the placement driver pd.
+// Run calls every raw method against the cluster whose PD is at pd.
 func Run(pd string, api revision.API, rev revision.Revision) int {
 	var list check.List
 	client, err := rev.ConnectRaw(context.Background(), pd, api)
@@ -52,7 +52,7 @@ func Run(pd string, api revision.API, rev revision.Revision) int {
 	list.Run("reverse-scan", s.reverseScan)
 	list.Run("delete-range", s.deleteRange)
 	if api.Version == kvrpcpb.APIVersion_V2 {
-		list.Run("column-family-is-refused", s.columnFamilyIsRefused)
+		list.Run("column-family-is-rejected", s.columnFamilyIsRejected)
 	} else {
 		list.Run("column-family", s.columnFamily)
 	}
@@ -61,7 +61,7 @@ func Run(pd string, api revision.API, rev revision.Revision) int {
 		list.Run("ttl-of-a-batch", s.ttlOfBatch)
 		list.Run("expired", s.expired)
 	} else {
-		list.Run("ttl-is-refused", s.ttlIsRefused)
+		list.Run("ttl-is-rejected", s.ttlIsRejected)
 	}
 	list.Run("checksum", s.checksum)
 	list.Run("compare-and-swap", s.compareAndSwap)
@@ -216,8 +216,8 @@ func (s suite) batchPutGet(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	asked := append([][]byte{key("batch", manyKeys+1)}, keys...)
-	got, err := s.client.BatchGet(ctx, asked)
+	requested := append([][]byte{key("batch", manyKeys+1)}, keys...)
+	got, err := s.client.BatchGet(ctx, requested)
 	if err != nil {
 		return err
 	}
@@ -334,14 +334,14 @@ func (s suite) columnFamily(ctx context.Context) error {
 	return s.client.Delete(ctx, key("cf", 1), inWrite)
 }
 
-func (s suite) columnFamilyIsRefused(ctx context.Context) error {
+func (s suite) columnFamilyIsRejected(ctx context.Context) error {
 	if err := s.client.Put(ctx, key("cf", 1), value(1), rawkv.SetColumnFamily("default")); err == nil {
 		return errors.New("a put that names a column family was accepted")
 	}
 	return s.isAbsent(ctx, key("cf", 1))
 }
 
-func (s suite) ttlIsRefused(ctx context.Context) error {
+func (s suite) ttlIsRejected(ctx context.Context) error {
 	if err := s.client.PutWithTTL(ctx, key("ttl", 1), value(1), 100); err == nil {
 		return errors.New("API V1 without ttl accepted a value that should expire")
 	}

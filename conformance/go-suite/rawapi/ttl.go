@@ -45,7 +45,7 @@ func (s suite) ttl(ctx context.Context) error {
 		s.client.PutWithTTL(ctx, name, value(1), longTTL),
 		s.readsAs(ctx, name, value(1)),
 		s.livesFor(ctx, name, longTTL),
-		// Without a TTL the value stays for ever.
+		// Without a TTL the value stays forever.
 		s.client.Put(ctx, name, value(2)),
 		s.livesFor(ctx, name, 0),
 		s.client.Delete(ctx, name),

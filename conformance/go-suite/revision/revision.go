@@ -26,7 +26,7 @@ type Iterator interface {
 type Revision struct {
 	// Name is printed, and chosen by the program.
 	Name string
-	// PutsEmptyRawValues reports whether rawkv sends an empty value or refuses it itself.
+	// PutsEmptyRawValues reports whether rawkv sends an empty value or rejects it itself.
 	PutsEmptyRawValues bool
 
 	// ConnectRaw and ConnectTxn fail when this revision does not know the API or its keyspaces.
@@ -42,6 +42,6 @@ type Revision struct {
 	IterReverse func(txn *transaction.KVTxn, end []byte) (Iterator, error)
 	// Intercept lets the caller see the requests of a snapshot.
 	Intercept func(snapshot *txnsnapshot.KVSnapshot, wrap func(interceptor.RPCInterceptorFunc) interceptor.RPCInterceptorFunc)
-	// SetLocked says in a prewrite that all its keys have pessimistic locks.
+	// SetLocked marks all keys of a prewrite as pessimistically locked.
 	SetLocked func(request *kvrpcpb.PrewriteRequest)
 }

@@ -40,9 +40,9 @@ func (txn *abandoned) finish(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	refused, err := txn.commit(ctx, commitTS, txn.keys...)
-	if err == nil && refused != nil {
-		err = fmt.Errorf("commit: %v", refused)
+	rejected, err := txn.commit(ctx, commitTS, txn.keys...)
+	if err == nil && rejected != nil {
+		err = fmt.Errorf("commit: %v", rejected)
 	}
 	return err
 }
@@ -63,12 +63,12 @@ func (s suite) readerPassesLivingLock(ctx context.Context) error {
 		s.readsAs(ctx, keys[1], values[1])); err != nil {
 		return err
 	}
-	refused, err := txn.commit(ctx, tooEarly, txn.keys...)
+	rejected, err := txn.commit(ctx, tooEarly, txn.keys...)
 	if err != nil {
 		return err
 	}
-	if refused.GetCommitTsExpired() == nil {
-		return fmt.Errorf("a commit below a reader: want commit_ts_expired, got %v", refused)
+	if rejected.GetCommitTsExpired() == nil {
+		return fmt.Errorf("a commit below a reader: want commit_ts_expired, got %v", rejected)
 	}
 	return check.First(txn.finish(ctx), s.readsAs(ctx, keys[1], txn.values[1]))
 }
@@ -92,11 +92,11 @@ func (s suite) deadBeforeCommit(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	refused, err := txn.commit(ctx, commitTS, txn.keys[0])
+	rejected, err := txn.commit(ctx, commitTS, txn.keys[0])
 	if err != nil {
 		return err
 	}
-	if refused == nil {
+	if rejected == nil {
 		return errors.New("a transaction that was rolled back could commit")
 	}
 	return check.First(s.set(ctx, keys[0], value(7)), s.readsAs(ctx, keys[0], value(7)))
@@ -114,9 +114,9 @@ func (s suite) deadAfterPrimary(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	refused, err := txn.commit(ctx, commitTS, txn.keys[0])
-	if err != nil || refused != nil {
-		return fmt.Errorf("commit of the primary: %v, %v", refused, err)
+	rejected, err := txn.commit(ctx, commitTS, txn.keys[0])
+	if err != nil || rejected != nil {
+		return fmt.Errorf("commit of the primary: %v, %v", rejected, err)
 	}
 	return check.First(
 		s.readsAs(ctx, txn.keys[2], txn.values[2]),
@@ -131,14 +131,14 @@ func (s suite) deadAsyncCommit(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	answer, err := txn.prewriteAs(ctx, short, func(request *kvrpcpb.PrewriteRequest) {
+	resp, err := txn.prewriteAs(ctx, short, func(request *kvrpcpb.PrewriteRequest) {
 		request.UseAsyncCommit = true
 		request.Secondaries = txn.keys[1:]
 	})
 	if err != nil {
 		return err
 	}
-	if answer.MinCommitTs == 0 {
+	if resp.MinCommitTs == 0 {
 		return errors.New("the server declines async commit")
 	}
 	time.Sleep(2 * short)
@@ -158,14 +158,14 @@ func (s suite) deadHalfWayInAsyncCommit(ctx context.Context) error {
 	}
 	missing := txn.keys[3]
 	txn.keys, txn.values = txn.keys[:3], txn.values[:3]
-	answer, err := txn.prewriteAs(ctx, short, func(request *kvrpcpb.PrewriteRequest) {
+	resp, err := txn.prewriteAs(ctx, short, func(request *kvrpcpb.PrewriteRequest) {
 		request.UseAsyncCommit = true
 		request.Secondaries = append(append([][]byte{}, txn.keys[1:]...), missing)
 	})
 	if err != nil {
 		return err
 	}
-	if answer.MinCommitTs == 0 {
+	if resp.MinCommitTs == 0 {
 		return errors.New("the server declines async commit")
 	}
 	time.Sleep(2 * short)
@@ -183,11 +183,11 @@ func (s suite) onePhase(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	answer, err := txn.prewriteAs(ctx, short, func(request *kvrpcpb.PrewriteRequest) { request.TryOnePc = true })
+	resp, err := txn.prewriteAs(ctx, short, func(request *kvrpcpb.PrewriteRequest) { request.TryOnePc = true })
 	if err != nil {
 		return err
 	}
-	if answer.OnePcCommitTs == 0 {
+	if resp.OnePcCommitTs == 0 {
 		return errors.New("the server declines one-phase commit")
 	}
 	for i := range txn.keys {

@@ -45,7 +45,7 @@ func (s suite) movedLocks(ctx context.Context, driver leaders.Driver) error {
 		if err := driver.Transfer(ctx); err != nil {
 			return err
 		}
-		if err := s.isRefused(ctx, keys[1]); err != nil {
+		if err := s.isLocked(ctx, keys[1]); err != nil {
 			return fmt.Errorf("after transfer %d: %w", round+1, err)
 		}
 	}
@@ -56,7 +56,7 @@ func (s suite) movedLocks(ctx context.Context, driver leaders.Driver) error {
 		s.increments(ctx, keys[2]))
 }
 
-// lostLocks: locks in memory are gone with their leader. A transaction may still commit, unless another one was faster.
+// lostLocks: in-memory locks are gone with their leader. A transaction may still commit, unless another one was faster.
 func (s suite) lostLocks(ctx context.Context, driver leaders.Driver) error {
 	keys, _, err := s.fill(ctx, "lost", 4)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"stratakv/conformance/go-suite/revision"
 )
 
-// RunPessimistic drives pessimistic transactions against the cluster behind the placement driver pd.
+// RunPessimistic drives pessimistic transactions against the cluster whose PD is at pd.
 func RunPessimistic(pd string, api revision.API, rev revision.Revision) int {
 	var list check.List
 	client, err := rev.ConnectTxn(pd, api)
@@ -66,8 +66,8 @@ func (s suite) isFree(ctx context.Context, keys ...[]byte) error {
 	return check.First(err, txn.Rollback())
 }
 
-// isRefused checks that another transaction holds the key's lock.
-func (s suite) isRefused(ctx context.Context, name []byte) error {
+// isLocked checks that another transaction holds the key's lock.
+func (s suite) isLocked(ctx context.Context, name []byte) error {
 	if err := s.isFree(ctx, name); !errors.Is(err, tikverr.ErrLockAcquireFailAndNoWaitSet) {
 		return fmt.Errorf("a request for the locked key %q: want a rejection, got %v", name, err)
 	}
@@ -126,7 +126,7 @@ func (s suite) lockedExistence(ctx context.Context) error {
 	request.InitCheckExistence(2)
 	return check.First(
 		txn.LockKeys(ctx, request, keys[0], missing),
-		check.Equal("answers", 2, len(request.Values)),
+		check.Equal("results", 2, len(request.Values)),
 		check.Equal("an existing key", true, request.Values[string(keys[0])].Exists),
 		check.Equal("a missing key", false, request.Values[string(missing)].Exists),
 		txn.Rollback())
@@ -243,7 +243,7 @@ func (s suite) deadWithPessimisticLocks(ctx context.Context) error {
 	if err := check.First(err, txn.lock(ctx, short)); err != nil {
 		return err
 	}
-	if err := s.isRefused(ctx, keys[1]); err != nil {
+	if err := s.isLocked(ctx, keys[1]); err != nil {
 		return err
 	}
 	time.Sleep(2 * short)
@@ -260,7 +260,7 @@ func (s suite) deadPessimisticAsyncCommit(ctx context.Context) error {
 	if err := check.First(err, txn.lock(ctx, short)); err != nil {
 		return err
 	}
-	answer, err := txn.prewriteAs(ctx, short, func(request *kvrpcpb.PrewriteRequest) {
+	resp, err := txn.prewriteAs(ctx, short, func(request *kvrpcpb.PrewriteRequest) {
 		txn.offerLocks(request)
 		request.UseAsyncCommit = true
 		request.Secondaries = txn.keys[1:]
@@ -268,7 +268,7 @@ func (s suite) deadPessimisticAsyncCommit(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if answer.MinCommitTs == 0 {
+	if resp.MinCommitTs == 0 {
 		return errors.New("the server declines async commit")
 	}
 	time.Sleep(2 * short)
@@ -285,14 +285,14 @@ func (s suite) pessimisticOnePhase(ctx context.Context) error {
 	if err := check.First(err, txn.lock(ctx, long)); err != nil {
 		return err
 	}
-	answer, err := txn.prewriteAs(ctx, long, func(request *kvrpcpb.PrewriteRequest) {
+	resp, err := txn.prewriteAs(ctx, long, func(request *kvrpcpb.PrewriteRequest) {
 		txn.offerLocks(request)
 		request.TryOnePc = true
 	})
 	if err != nil {
 		return err
 	}
-	if answer.OnePcCommitTs == 0 {
+	if resp.OnePcCommitTs == 0 {
 		return errors.New("the server declines one-phase commit")
 	}
 	for i := range txn.keys {
@@ -314,7 +314,7 @@ func (s suite) pessimisticHeartbeat(ctx context.Context) error {
 	}
 	time.Sleep(2 * short)
 	for _, name := range txn.keys {
-		if err := s.isRefused(ctx, name); err != nil {
+		if err := s.isLocked(ctx, name); err != nil {
 			return err
 		}
 	}

@@ -25,7 +25,7 @@ func (s suite) noWait(ctx context.Context) error {
 		return err
 	}
 	began := time.Now()
-	if err := s.isRefused(ctx, name); err != nil {
+	if err := s.isLocked(ctx, name); err != nil {
 		return err
 	}
 	if took := time.Since(began); took > slow {
@@ -102,7 +102,7 @@ func (s suite) wokenByCommit(ctx context.Context) error {
 	return nil
 }
 
-// contendedCounter: many transactions add to one key at once. None may fail, and none may be lost.
+// contendedCounter: many transactions add to one key concurrently. None may fail, and none may be lost.
 func (s suite) contendedCounter(ctx context.Context) error {
 	const callers, each = 16, 20
 	name := key("counter", 1)

@@ -28,7 +28,7 @@ func RunStaleReads(pd string, rev revision.Revision) int {
 	s := suite{client: client, rev: rev}
 	list.Run("stale-reads-of-several-stores", s.staleReads)
 	list.Run("stale-read-beside-a-newer-lock", s.staleReadOfLocked)
-	list.Run("stale-read-of-the-present-asks-the-leader", s.staleReadOfPresent)
+	list.Run("stale-read-of-the-present-falls-back-to-the-leader", s.staleReadOfPresent)
 	return list.ExitCode()
 }
 
@@ -126,7 +126,7 @@ func watchStaleReads(rev revision.Revision, snapshot *txnsnapshot.KVSnapshot) fu
 			if err != nil || !isStale {
 				return response, err
 			}
-			if refusal, _ := response.GetRegionError(); refusal == nil {
+			if rejection, _ := response.GetRegionError(); rejection == nil {
 				mutex.Lock()
 				defer mutex.Unlock()
 				store = target

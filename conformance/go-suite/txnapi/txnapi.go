@@ -12,7 +12,7 @@ import (
 	"stratakv/conformance/go-suite/revision"
 )
 
-// Run drives transactions against the cluster behind the placement driver pd.
+// Run drives transactions against the cluster whose PD is at pd.
 func Run(pd string, api revision.API, rev revision.Revision) int {
 	var list check.List
 	client, err := rev.ConnectTxn(pd, api)

@@ -37,17 +37,17 @@ func send[Response any](ctx context.Context, txn *abandoned, kind tikvrpc.CmdTyp
 	if err != nil {
 		return none, err
 	}
-	answer, err := txn.s.client.SendReq(backoff, tikvrpc.NewRequest(kind, request), location.Region, 20*time.Second)
+	resp, err := txn.s.client.SendReq(backoff, tikvrpc.NewRequest(kind, request), location.Region, 20*time.Second)
 	if err != nil {
 		return none, err
 	}
-	regionError, err := answer.GetRegionError()
+	regionError, err := resp.GetRegionError()
 	if err != nil || regionError != nil {
 		return none, fmt.Errorf("%s: region error %v, %v", kind, regionError, err)
 	}
-	response, ok := answer.Resp.(Response)
+	response, ok := resp.Resp.(Response)
 	if !ok {
-		return none, fmt.Errorf("%s: responded with %T", kind, answer.Resp)
+		return none, fmt.Errorf("%s: responded with %T", kind, resp.Resp)
 	}
 	return response, nil
 }

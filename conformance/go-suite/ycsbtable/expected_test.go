@@ -27,8 +27,8 @@ func TestContentIsOfTheGivenLengthAndNamesItsRowAndField(t *testing.T) {
 
 func TestCheckRow(t *testing.T) {
 	whole := stored("user1", 1, 0)
-	damaged := bytes.Clone(whole)
-	damaged[len(damaged)-1] ^= 1
+	corrupted := bytes.Clone(whole)
+	corrupted[len(corrupted)-1] ^= 1
 	for _, each := range []struct {
 		name string
 		row  []byte
@@ -38,7 +38,7 @@ func TestCheckRow(t *testing.T) {
 		{"a missing field", stored("user1", 1), "field 0 is missing"},
 		{"a field twice", stored("user1", 1, 1), "duplicated"},
 		{"another row's contents", stored("user2", 0, 1), "field 0: want"},
-		{"a flipped bit", damaged, "field 0: want"},
+		{"a flipped bit", corrupted, "field 0: want"},
 		{"a truncated row", whole[:len(whole)-1], "bytes, but only"},
 		{"an empty row", nil, "field 0 is missing"},
 	} {

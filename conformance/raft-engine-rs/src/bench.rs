@@ -189,10 +189,10 @@ fn write_until<S: Store>(
     // Each writer has regions of its own: one region's writes have an order.
     let own_count = (load.regions - writer).div_ceil(load.writers);
     let mut result = WriterResult::default();
-    for turn in 0.. {
+    for round in 0.. {
         let intended = match load.rate {
             None => Instant::now(),
-            Some(rate) => begin + Duration::from_secs_f64((turn * load.writers + writer) as f64 / rate),
+            Some(rate) => begin + Duration::from_secs_f64((round * load.writers + writer) as f64 / rate),
         };
         sleep(intended.saturating_duration_since(Instant::now()));
         if Instant::now() >= end {

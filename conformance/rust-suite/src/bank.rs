@@ -59,8 +59,8 @@ fn sums(pairs: &[KvPair]) -> Checked<(i64, u64)> {
 async fn run(client: TransactionClient, area: &'static str, options: TransactionOptions) -> Checked {
     open_accounts(&client, area).await?;
     // One transfer shows whether the server supports this commit protocol.
-    let mut dice = Dice(1);
-    if let Ending::Declined = transfer(&client, area, &options, &mut dice).await? {
+    let mut rng = Rng(1);
+    if let Ending::Declined = transfer(&client, area, &options, &mut rng).await? {
         equal("after the rejection", (TOTAL, 0), sums(&scan_when_unlocked(&client, area).await?)?)?;
         return skipped("the server declines this way to commit; nothing was moved");
     }
@@ -71,10 +71,10 @@ async fn run(client: TransactionClient, area: &'static str, options: Transaction
         .map(|teller| {
             let (client, options, moved, declined) = (client.clone(), options.clone(), moved.clone(), declined.clone());
             tokio::spawn(async move {
-                let mut dice = Dice(teller + 2);
+                let mut rng = Rng(teller + 2);
                 let mut done = 0;
                 while done < TRANSFERS_EACH {
-                    match transfer(&client, area, &options, &mut dice).await? {
+                    match transfer(&client, area, &options, &mut rng).await? {
                         Ending::Committed => {
                             done += 1;
                             moved.fetch_add(1, Ordering::Relaxed);
@@ -97,10 +97,10 @@ async fn run(client: TransactionClient, area: &'static str, options: Transaction
         outcome = outcome.and(joined(teller).await);
     }
     closed.store(true, Ordering::Relaxed);
-    let looks = joined(auditor).await;
+    let audits = joined(auditor).await;
     outcome?;
     let (moved, declined) = (moved.load(Ordering::Relaxed), declined.load(Ordering::Relaxed));
-    println!("note {area}: {moved} transfers, {declined} declined, {} audits", looks?);
+    println!("note {area}: {moved} transfers, {declined} declined, {} audits", audits?);
     equal("total and touches", (TOTAL, 2 * moved), sums(&scan_when_unlocked(&client, area).await?)?)
 }
 
@@ -122,11 +122,11 @@ async fn transfer(
     client: &TransactionClient,
     area: &str,
     options: &TransactionOptions,
-    dice: &mut Dice,
+    rng: &mut Rng,
 ) -> Checked<Ending> {
-    let from = dice.below(ACCOUNTS as u64);
-    let to = (from + 1 + dice.below(ACCOUNTS as u64 - 1)) % ACCOUNTS as u64;
-    let amount = dice.below(100) as i64;
+    let from = rng.below(ACCOUNTS as u64);
+    let to = (from + 1 + rng.below(ACCOUNTS as u64 - 1)) % ACCOUNTS as u64;
+    let amount = rng.below(100) as i64;
     let mut txn = client.begin_with_options(options.clone()).await?;
     for (account, change) in [(from, -amount), (to, amount)] {
         match add(&mut txn, key(area, account as usize), change, options.is_pessimistic()).await? {
@@ -165,14 +165,14 @@ async fn add(txn: &mut Transaction, account: Key, change: i64, locks: bool) -> C
 
 /// Audits repeatedly until the bank closes, and returns the number of audits. Each must see all the money.
 async fn audit(client: TransactionClient, area: &'static str, closed: Arc<AtomicBool>) -> Checked<u64> {
-    let mut looks = 0;
+    let mut audits = 0;
     while !closed.load(Ordering::Relaxed) {
         let now = client.current_timestamp().await?;
         let mut snapshot = client.snapshot(now, optimistic());
         let scanned = snapshot.scan(key(area, 0)..key(area, ACCOUNTS), 100).await;
         match scanned {
             Ok(pairs) => {
-                looks += 1;
+                audits += 1;
                 equal("the money at a timestamp", TOTAL, sums(&pairs.collect::<Vec<_>>())?.0)?;
             }
             Err(error) if gave_up_on_lock(&error) => {}
@@ -180,13 +180,13 @@ async fn audit(client: TransactionClient, area: &'static str, closed: Arc<Atomic
         }
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
-    Ok(looks)
+    Ok(audits)
 }
 
 /// A splitmix64 generator: each teller's choices are the same in every run.
-pub struct Dice(pub u64);
+pub struct Rng(pub u64);
 
-impl Dice {
+impl Rng {
     pub fn next(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = self.0;

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex};
 use tikv_client::{RawClient, TransactionClient};
 use tokio::signal::unix::{SignalKind, signal};
 
-use crate::bank::Dice;
+use crate::bank::Rng;
 use crate::check::{Checked, Unmet, failed};
 use crate::config;
 use crate::txn_area::set;
@@ -24,10 +24,10 @@ fn content_of(key: &str, number: u64) -> Vec<u8> {
     let seed = format!("{key} {number}")
         .bytes()
         .fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3));
-    let mut dice = Dice(seed);
+    let mut rng = Rng(seed);
     let mut content = format!("{number} ").into_bytes();
-    let filler_bytes = 16 + dice.next() % 1000;
-    content.extend((0..filler_bytes).map(|_| (dice.next() >> 56) as u8));
+    let filler_bytes = 16 + rng.next() % 1000;
+    content.extend((0..filler_bytes).map(|_| (rng.next() >> 56) as u8));
     content
 }
 
@@ -59,11 +59,11 @@ pub async fn write(pd: &str, mode: &str, path: &str) -> Checked {
     // Not synced: only the server is killed, not the machine.
     let journal = Arc::new(Mutex::new(File::create(path).map_err(broken)?));
     let stopped = Arc::new(AtomicBool::new(false));
-    let (acknowledged, refused) = (Arc::new(AtomicU64::new(0)), Arc::new(AtomicU64::new(0)));
+    let (acknowledged, rejected) = (Arc::new(AtomicU64::new(0)), Arc::new(AtomicU64::new(0)));
     let callers: Vec<_> = (0..CALLERS)
         .map(|caller| {
             let (target, journal, stopped) = (target.clone(), journal.clone(), stopped.clone());
-            let (acknowledged, refused) = (acknowledged.clone(), refused.clone());
+            let (acknowledged, rejected) = (acknowledged.clone(), rejected.clone());
             tokio::spawn(async move {
                 // After a failure the outcome of that write is unknown: it may even arrive late. So its key is left
                 // alone.
@@ -83,7 +83,7 @@ pub async fn write(pd: &str, mode: &str, path: &str) -> Checked {
                         let mut file = journal.lock().expect("no caller panics while holding the journal");
                         writeln!(file, "{key} {number}").map_err(broken)?;
                     } else {
-                        refused.fetch_add(1, Ordering::Relaxed);
+                        rejected.fetch_add(1, Ordering::Relaxed);
                         latest += u32::from(overwrites);
                     }
                 }
@@ -96,8 +96,8 @@ pub async fn write(pd: &str, mode: &str, path: &str) -> Checked {
     for caller in callers {
         caller.await.unwrap_or_else(|panic| failed(panic.to_string()))?;
     }
-    let (acknowledged, refused) = (acknowledged.load(Ordering::Relaxed), refused.load(Ordering::Relaxed));
-    println!("note writer: {acknowledged} writes acknowledged, {refused} failed");
+    let (acknowledged, rejected) = (acknowledged.load(Ordering::Relaxed), rejected.load(Ordering::Relaxed));
+    println!("note writer: {acknowledged} writes acknowledged, {rejected} failed");
     Ok(())
 }
 

@@ -17,7 +17,8 @@ use std::time::Duration;
 
 use tikv_client::Config;
 
-const USAGE: &str = "usage: strata-rust-suite COMMAND --pd HOST:PORT [--keyspace NAME] [--mode raw|txn] [--journal FILE]
+const USAGE: &str =
+    "usage: strata-rust-suite COMMAND --pd HOST:PORT [--keyspace NAME] [--mode raw|txn] [--journal FILE]
   raw            every method of the raw API
   txn            optimistic transactions, what dead clients leave behind, a bank
   journal-write  write until SIGTERM, and keep a journal of what was acknowledged";

@@ -52,14 +52,14 @@ pub async fn run(pd: &str, keyspace: Option<&str>) -> ExitCode {
     if keyspace.is_some() {
         list.run("longest-key", longest_key(client.clone(), KEY_BYTES_MAX - PREFIX_BYTES)).await;
         checks! {
-            "column-family-is-refused" => column_family_is_refused,
+            "column-family-is-rejected" => column_family_is_refused,
             "ttl" => ttl,
         }
     } else {
         list.run("longest-key", longest_key(client.clone(), KEY_BYTES_MAX)).await;
         checks! {
             "column-family" => column_family,
-            "ttl-is-refused" => ttl_is_refused,
+            "ttl-is-rejected" => ttl_is_refused,
         }
     }
     list.exit_code()
@@ -186,7 +186,7 @@ async fn ttl(client: RawClient) -> Checked {
     client.put_with_ttl(name.clone(), value(1), LONG_SECONDS).await?;
     let left = client.get_key_ttl_secs(name.clone()).await?;
     holds("a TTL is not what was put", left.is_some_and(|left| left <= LONG_SECONDS && left > LONG_SECONDS / 2))?;
-    // Without a TTL the value stays for ever.
+    // Without a TTL the value stays forever.
     client.put(name.clone(), value(2)).await?;
     equal("no TTL", Some(0), client.get_key_ttl_secs(name.clone()).await?)?;
     client.put_with_ttl(name.clone(), value(3), 1).await?;

@@ -19,8 +19,8 @@ pub async fn scan(client: RawClient) -> Checked {
     }
     equal("open end", pairs[1190..].to_vec(), client.scan(key("scan", 1190).., 10).await?)?;
     equal("end included", pairs[..3].to_vec(), client.scan(key("scan", 0)..=key("scan", 2), 3).await?)?;
-    let refused = client.scan(key("scan", 0).., 10_241).await;
-    holds("the client's own limit on a scan has moved", refused.is_err())
+    let rejected = client.scan(key("scan", 0).., 10_241).await;
+    holds("the client's own limit on a scan has moved", rejected.is_err())
 }
 
 pub async fn scan_key_only(client: RawClient) -> Checked {
@@ -96,7 +96,7 @@ pub async fn delete_range(client: RawClient) -> Checked {
     client.delete_range(key("range", 5)..key("range", 15)).await?;
     let left = client.scan(key("range", 0)..key("range", 20), 10).await?;
     equal("left", [&pairs[..5], &pairs[15..]].concat(), left)?;
-    // A range may be written again at once.
+    // A range may be written again immediately.
     client.put(key("range", 7), value(7)).await?;
     equal("written again", Some(value(7)), client.get(key("range", 7)).await?)
 }

@@ -79,8 +79,8 @@ pub enum Ending {
     Conflict,
 }
 
-/// A declined protocol looks odd in this client, which cannot fall back to two phases: a refused one-phase commit is an
-/// error of its own, and a refused async commit is "committed" at timestamp zero, which no server accepts. Both leave
+/// A declined protocol looks odd in this client, which cannot fall back to two phases: a rejected one-phase commit is an
+/// error of its own, and a rejected async commit is "committed" at timestamp zero, which no server accepts. Both leave
 /// plain locks.
 pub fn ending(outcome: Result<Option<Timestamp>, Error>) -> Checked<Ending> {
     match outcome {
@@ -123,7 +123,7 @@ async fn committed_or_declined(
             equal("after the commit", new, scan_area(&client, area).await?)
         }
         Ending::Declined => {
-            // A refused one-phase commit may still be rolled back; the other has been reported, and its locks are left
+            // A rejected one-phase commit may still be rolled back; the other has been reported, and its locks are left
             // to expire.
             let _ = txn.rollback().await;
             drop(txn);

@@ -21,7 +21,7 @@ export class ChaosNode {
     machine.process.options = {
       nodeArgs: ['--import', new URL('preload.js', import.meta.url).href],
       env: this.#env,
-      takesLines: true,
+      hasStdin: true,
       onUnexpectedExit: fail,
       onLine: (line) => {
         // The node's own timestamps jump with its clock.
@@ -84,6 +84,6 @@ export class ChaosNode {
   #setOffset(offsetMs: number): void {
     this.#confirmedOffsetMs = undefined
     this.#env.CHAOS_CLOCK_OFFSET_MS = String(offsetMs)
-    this.machine.process.program?.tell(String(offsetMs))
+    this.machine.process.program?.writeLine(String(offsetMs))
   }
 }

@@ -74,14 +74,14 @@ export function* changeAnomalies(history: ChaosHistory, final: FinalState): Iter
   if (earliest <= final.timestamp) yield `inconclusive: the stream did not reach ${final.timestamp}`
 
   // A swap that timed out may be applied after the final read, with a timestamp that its store had fetched before.
-  const late = new Set(
+  const lateWrites = new Set(
     history.registers
       .filter(({ key, outcome, found }) => outcome === 'unknown' && found === final.registers.get(key))
       .map(({ written }) => written),
   )
   const changes = history.batches
     .flatMap((batch) => batch.changes)
-    .filter(({ value, timestamp }) => timestamp <= final.timestamp && !late.has(value))
+    .filter(({ value, timestamp }) => timestamp <= final.timestamp && !lateWrites.has(value))
   if (changes.length === 0) yield 'no progress: no change was delivered'
   const delivered = groupBy(changes, ({ key }) => key)
   const expected = versionsOf(history, final)

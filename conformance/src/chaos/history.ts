@@ -18,7 +18,7 @@ export interface RegisterOperation {
 }
 
 export interface RecordedTxn extends HistoryTxn {
-  /** The greatest commit timestamp that was acknowledged before this transaction began; 0 for stale reads. */
+  /** The highest commit timestamp that was acknowledged before this transaction began; 0 for stale reads. */
   readonly minStartTs: Timestamp
 }
 

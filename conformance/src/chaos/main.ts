@@ -3,7 +3,7 @@ import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { connect } from '@stratakv/client/grpc'
-import { below, seededRandom, systemClock, systemRandom } from '@stratakv/core'
+import { randomBelow, seededRandom, systemClock, systemRandom } from '@stratakv/core'
 import { serverConfig } from '../api-space.ts'
 import { quickElections } from '../cluster-load.ts'
 import { findGo } from '../go-toolchain.ts'
@@ -11,7 +11,7 @@ import { MachineCluster } from '../machine-cluster.ts'
 import { poll, within } from '../poll.ts'
 import { voterCount } from '../strata-cluster.ts'
 import { Tally } from '../tally.ts'
-import { TimestampWatch } from '../timestamp-watch.ts'
+import { TimestampChecker } from '../timestamp-checker.ts'
 import { ChaosNode } from './chaos-node.ts'
 import { buildPorcupine, changeAnomalies, registerAnomalies, txnAnomalies } from './checkers.ts'
 import { type FinalState, writeRecords } from './history.ts'
@@ -73,7 +73,7 @@ async function run(): Promise<void> {
   workloads.follow(await open()).catch(fail)
   await poll(clock, maxRecoveryMs, 'the change stream did not start', () => workloads.assertDelivered(0n))
   workloads.start(await Promise.all(Array.from({ length: clientCount }, open)))
-  const timestamps = new TimestampWatch(pd, clock, 100)
+  const timestamps = new TimestampChecker(pd, clock, 100)
   await replicated()
   await recovered()
   await nemesis.run(seconds * 1000)
@@ -116,13 +116,13 @@ async function check(): Promise<void> {
   const { registers, txns, batches } = history
   report(
     'faults',
-    countsText(nemesis.counts),
+    formatCounts(nemesis.counts),
     nemesis.missingKinds.map((kind) => `no ${kind} took effect`),
   )
-  report('errors', countsText(workloads.errorCounts), unexpectedErrors)
-  report('registers', outcomesText(registers), await registerAnomalies(porcupine, cluster.directory, registers))
+  report('errors', formatCounts(workloads.errorCounts), unexpectedErrors)
+  report('registers', formatOutcomes(registers), await registerAnomalies(porcupine, cluster.directory, registers))
   const inconclusive = ['inconclusive: the final state was not read']
-  report('transactions', outcomesText(txns), final ? txnAnomalies(txns, final.lists) : inconclusive)
+  report('transactions', formatOutcomes(txns), final ? txnAnomalies(txns, final.lists) : inconclusive)
   const changeCount = batches.reduce((sum, { changes }) => sum + changes.length, 0)
   report('changes', `${changeCount} delivered`, final ? changeAnomalies(history, final) : inconclusive)
   if (tally.exitCode === 0) return
@@ -142,13 +142,13 @@ function log(line: string): void {
   appendFileSync(join(cluster.directory, 'chaos.log'), `${(clock.now() / 1000).toFixed(3)} ${line}\n`)
 }
 
-function outcomesText(operations: readonly { readonly outcome: string }[]): string {
+function formatOutcomes(operations: readonly { readonly outcome: string }[]): string {
   const counts: Record<string, number> = {}
   for (const { outcome } of operations) counts[outcome] = (counts[outcome] ?? 0) + 1
-  return countsText(counts)
+  return formatCounts(counts)
 }
 
-function countsText(counts: Readonly<Record<string, number>>): string {
+function formatCounts(counts: Readonly<Record<string, number>>): string {
   return Object.entries(counts)
     .map(([name, count]) => `${count} ${name}`)
     .join(', ')
@@ -158,9 +158,9 @@ function readOptions(): { readonly seconds: number; readonly seed: number } {
   try {
     const { values } = parseArgs({ options: { seconds: { type: 'string' }, seed: { type: 'string' } } })
     for (const [name, text] of Object.entries(values)) {
-      assert(/^\d{1,15}$/.test(text), `--${name} must be a whole number, got '${text}'`)
+      assert(/^\d{1,15}$/.test(text), `--${name} must be an integer, got '${text}'`)
     }
-    return { seconds: Number(values.seconds ?? 60), seed: Number(values.seed ?? below(systemRandom(), 2 ** 31)) }
+    return { seconds: Number(values.seconds ?? 60), seed: Number(values.seed ?? randomBelow(systemRandom(), 2 ** 31)) }
   } catch (error) {
     return exitWith(`${(error as Error).message}\nusage: npm run chaos -- [--seconds N] [--seed N]`)
   }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { below, type Clock, type Random, type SeededRandom, sleep, toHex } from '@stratakv/core'
+import { type Clock, type Random, randomBelow, type SeededRandom, sleep, toHex } from '@stratakv/core'
 import { regionKey } from '../api-space.ts'
 import type { MachineCluster } from '../machine-cluster.ts'
 import { poll } from '../poll.ts'
@@ -55,7 +55,7 @@ export class Nemesis {
     const repeat = async (name: string, step: (random: Random) => Promise<void>) => {
       const random = this.#deps.random.fork(name)
       while (clock.now() < end + (this.missingKinds.length > 0 ? maxOvertimeMs : 0)) {
-        await sleep(clock, 500 + below(random, 3000))
+        await sleep(clock, 500 + randomBelow(random, 3000))
         await step(random)
       }
     }
@@ -77,17 +77,17 @@ export class Nemesis {
     const { nodes, recovered } = this.#deps
     if (this.#deck.length === 0)
       this.#deck = [...outageKinds, 'kill', 'kill', 'pause', 'pause', 'partition', 'partition']
-    const kind = this.#deck.splice(below(random, this.#deck.length), 1)[0]!
+    const kind = this.#deck.splice(randomBelow(random, this.#deck.length), 1)[0]!
     const node = pick(random, nodes)
-    const durationMs = 500 + below(random, 6000)
+    const durationMs = 500 + randomBelow(random, 6000)
     const killAll = async () => (await Promise.all(nodes.map((each) => each.kill(durationMs / 4)))).every(Boolean)
     await Promise.all([
       kind === 'kill-all' && this.#inject(kind, 'machines', killAll),
       (kind === 'kill' || kind === 'pause') && this.#inject(kind, node.name, () => node[kind](durationMs)),
-      (kind === 'partition' || below(random, 4) === 0) && this.#partition(random),
+      (kind === 'partition' || randomBelow(random, 4) === 0) && this.#partition(random),
     ])
     // Occasionally the next outage hits a cluster that is still recovering.
-    if (below(random, 4) !== 0) await recovered()
+    if (randomBelow(random, 4) !== 0) await recovered()
   }
 
   #partition(random: Random): Promise<void> {
@@ -96,7 +96,7 @@ export class Nemesis {
     const inbound = outbound.map(([, other]) => [other, node] as const)
     const pairs = pick(random, [outbound, inbound, [pick(random, outbound)], [...outbound, ...inbound]])
     const state = pick(random, ['stall', 'reset'] as const)
-    const durationMs = 2000 + below(random, 6000)
+    const durationMs = 2000 + randomBelow(random, 6000)
     const proxies = pairs.flatMap(([from, to]) => from.links.get(to)!)
     const blockedCount = () => proxies.reduce((sum, proxy) => sum + proxy.blockedCount, 0)
     const detail = `(${state}) ${pairs.map(([from, to]) => `${from.name} -> ${to.name}`).join(', ')}`
@@ -113,7 +113,7 @@ export class Nemesis {
     const node = pick(random, this.#deps.nodes)
     // Timestamps never go back, so after a jump forward no lock expires until real time has caught up. That limits these jumps.
     const offsetMs = pick(random, [-3_600_000, -20_000, -2000, 500, 4000, 15_000])
-    const durationMs = 2000 + below(random, 8000)
+    const durationMs = 2000 + randomBelow(random, 8000)
     return this.#inject('clock-jump', `${node.name} by ${offsetMs} ms`, () => node.jumpClock(offsetMs, durationMs))
   }
 
@@ -122,8 +122,8 @@ export class Nemesis {
     const { cluster, clock, log } = this.#deps
     const machine = pick(random, cluster.machines)
     const mode = pick(random, ['raw', 'txn'] as const)
-    const key = keyOf(mode, 1 + below(random, slotCount - 1), 0)
-    const mergesLeft = below(random, 2) === 0
+    const key = keyOf(mode, 1 + randomBelow(random, slotCount - 1), 0)
+    const mergesLeft = randomBelow(random, 2) === 0
     const boundary = toHex(regionKey({ version: 'v2' }, mode, 0, key)).toUpperCase()
     const locate = async () => {
       const regions = await cluster.regions(machine)
@@ -156,5 +156,5 @@ export class Nemesis {
 }
 
 function pick<T>(random: Random, items: readonly T[]): T {
-  return items[below(random, items.length)]!
+  return items[randomBelow(random, items.length)]!
 }

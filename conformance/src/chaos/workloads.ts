@@ -11,12 +11,12 @@ import {
   WriteConflictError,
 } from '@stratakv/client'
 import {
-  below,
   type Clock,
-  fraction,
   KiB,
   MiB,
   type Random,
+  randomBelow,
+  randomFraction,
   type SeededRandom,
   sleep,
   type Timestamp,
@@ -86,7 +86,7 @@ export class Workloads {
       clients.flatMap((client, index) => [
         this.#repeat('register', index, (random, signal) => this.#register(client, index, random, signal)),
         this.#repeat('txn', index, (random, signal) =>
-          below(random, 5) === 0 ? this.#snapshot(client, random, signal) : this.#txn(client, random, signal),
+          randomBelow(random, 5) === 0 ? this.#snapshot(client, random, signal) : this.#txn(client, random, signal),
         ),
       ]),
     )
@@ -100,7 +100,7 @@ export class Workloads {
 
   /** Records the change stream. It never ends, so this can only reject. */
   async follow(client: TikvClient): Promise<never> {
-    const maxBufferBytes = below(this.#random.fork('changes'), 2) === 0 ? KiB(32) : MiB(64)
+    const maxBufferBytes = randomBelow(this.#random.fork('changes'), 2) === 0 ? KiB(32) : MiB(64)
     for await (const { changes, checkpoint } of client.changes({ maxBufferBytes }).batches()) {
       const recorded = changes.map(({ key, value, timestamp }) => ({
         key: textOf(key),
@@ -152,7 +152,7 @@ export class Workloads {
       // Some calls are abandoned halfway. Half of the register callers time out early, so that they reach other
       // regions during an outage.
       const usualMs = name === 'register' && index % 2 === 1 ? shortTimeoutMs : timeoutMs
-      const limitMs = below(random, 50) === 0 ? below(random, 20) : usualMs
+      const limitMs = randomBelow(random, 50) === 0 ? randomBelow(random, 20) : usualMs
       const startedAt = this.#clock.now()
       let backoffMs = 0
       const timer = this.#clock.after(limitMs, () => abort.abort())
@@ -168,22 +168,22 @@ export class Workloads {
         }
       }
       timer.cancel()
-      await sleep(this.#clock, fraction(random) * (maxThinkMs[name] + backoffMs))
+      await sleep(this.#clock, randomFraction(random) * (maxThinkMs[name] + backoffMs))
     }
   }
 
   /** Writes are swaps of unique values: the client may execute a plain put twice, which is documented and not linearizable. */
   async #register({ raw }: TikvClient, client: number, random: Random, signal: AbortSignal): Promise<void> {
     const id = ++this.#operationCount
-    const slot = below(random, slotCount)
+    const slot = randomBelow(random, slotCount)
     const key = keyOf('raw', slot, Math.floor(id / operationsPerGeneration))
     const invokedUs = this.#nowUs()
     const record = (result: Pick<RegisterOperation, 'outcome' | 'found' | 'written'>) => {
       this.history.registers.push({ client, key, ...result, invokedUs, returnedUs: this.#nowUs() })
       if (result.outcome !== 'unknown') this.#lastSeen.set(key, result.written ?? result.found)
     }
-    if (below(random, 3) !== 0) {
-      const readFrom = below(random, 3) === 0 ? 'follower' : 'leader'
+    if (randomBelow(random, 3) !== 0) {
+      const readFrom = randomBelow(random, 3) === 0 ? 'follower' : 'leader'
       return record({ outcome: 'read', found: textOf(await raw.get(key, { readFrom, signal })) })
     }
     const [found, written] = [this.#lastSeen.get(key) ?? '', `v${id}`]
@@ -201,7 +201,7 @@ export class Workloads {
   /** Reads all lists of a generation from followers, half of the time as a stale read. */
   async #snapshot(client: TikvClient, random: Random, signal: AbortSignal): Promise<void> {
     const { id, keys } = this.#nextTxn()
-    const isStale = below(random, 2) === 0
+    const isStale = randomBelow(random, 2) === 0
     const minStartTs = isStale ? 0n : this.#lastCommitTs
     const snapshot = await client.snapshot({ readFrom: 'follower', signal, ...(isStale && { ageMs: 1500 }) })
     const values = await snapshot.batchGet(keys, { signal })
@@ -218,13 +218,16 @@ export class Workloads {
 
   async #txn(client: TikvClient, random: Random, signal: AbortSignal): Promise<void> {
     const { id, keys } = this.#nextTxn()
-    const slots = new Set([id % slotCount, ...Array.from({ length: below(random, 3) }, () => below(random, slotCount))])
+    const slots = new Set([
+      id % slotCount,
+      ...Array.from({ length: randomBelow(random, 3) }, () => randomBelow(random, slotCount)),
+    ])
     const [startedAt, minStartTs] = [this.#clock.now(), this.#lastCommitTs]
-    const mode = below(random, 3) === 0 ? 'pessimistic' : 'optimistic'
+    const mode = randomBelow(random, 3) === 0 ? 'pessimistic' : 'optimistic'
     const txn = await client.begin({
       mode,
-      asyncCommit: below(random, 2) === 0,
-      onePhaseCommit: below(random, 2) === 0,
+      asyncCommit: randomBelow(random, 2) === 0,
+      onePhaseCommit: randomBelow(random, 2) === 0,
       signal,
     })
     const [reads, appends] = [new Map<string, number[]>(), new Map<string, number>()]
@@ -233,7 +236,7 @@ export class Workloads {
     try {
       // Locking reads see newer data than the snapshot, so pessimistic transactions are checked by their writes alone.
       if (mode === 'optimistic') {
-        const read = keys.filter((_, slot) => slots.has(slot) || below(random, 4) === 0)
+        const read = keys.filter((_, slot) => slots.has(slot) || randomBelow(random, 4) === 0)
         for (const [at, value] of (await txn.batchGet(read, { signal })).entries()) reads.set(read[at]!, listOf(value))
       }
       for (const slot of slots) {

@@ -41,7 +41,7 @@ export async function exchangeConverted(writer: LogPeer, peers: readonly LogPeer
       : []
     await writer.run(dir, [...script, ...groups, { type: 'crash' }], join(directory, 'written.script'))
     const { hasAtomicGroups } = await surveyDirectory(dir)
-    demand(
+    failIf(
       hasAtomicGroups === writer.rewritesOnDemand ? undefined : 'atomic groups were unexpectedly present or missing',
     )
     const expected = await dumpCopy(writer, dir)
@@ -52,11 +52,11 @@ export async function exchangeConverted(writer: LogPeer, peers: readonly LogPeer
       await convertLog(deps, { paths: [dir], target, version })
       for (const checked of [dir, target]) {
         const { findings } = await checkLog(deps, { paths: [checked] })
-        demand(findings.find(({ severity }) => severity !== 'info')?.detail)
+        failIf(findings.find(({ severity }) => severity !== 'info')?.detail)
       }
       for (const reader of peers.filter((peer) => peer.formatVersions.includes(version))) {
         const difference = firstDifference(expected, await dumpCopy(reader, target))
-        demand(difference && `version ${version}, read by ${reader.name}: ${difference}`)
+        failIf(difference && `version ${version}, read by ${reader.name}: ${difference}`)
       }
     }
   } catch (error) {
@@ -78,6 +78,6 @@ async function dumpCopy(peer: LogPeer, dir: string): Promise<readonly RegionDump
   }
 }
 
-function demand(failure: string | undefined): void {
+function failIf(failure: string | undefined): void {
   if (failure !== undefined) throw new ExchangeError(failure)
 }

@@ -25,7 +25,7 @@ export function encodeEntry(term: number, index: number, data: Uint8Array): Uint
 }
 
 /** Maximum size of the fields other than the data. */
-export const maxEntryHeadBytes = 3 * (1 + 8)
+export const maxEntryHeaderBytes = 3 * (1 + 8)
 
 /** The same into `bytes` at `start`. Returns where it ends. */
 export function writeEntry(bytes: Uint8Array, start: number, term: number, index: number, data: Uint8Array): number {

@@ -67,8 +67,8 @@ export const histories: readonly History[] = [
     writeCount: 60,
     maxDataBytes: 20_000,
     end: () => [{ type: 'crash' }],
-    missing: ({ hasZeroTail }, { laysOutAhead }) => {
-      return hasZeroTail === laysOutAhead
+    missing: ({ hasZeroTail }, { preallocates }) => {
+      return hasZeroTail === preallocates
         ? undefined
         : 'zeros after the last batch were unexpectedly present or missing'
     },
@@ -205,10 +205,10 @@ export async function exchange(test: ExchangeCase): Promise<readonly LogPeer[]> 
     for (const step of end) if (step.type === 'write') for (const change of step.changes) model.apply(change)
     await writer.run(dir, [...script, ...end], join(directory, 'written.script'))
     const survey = await surveyDirectory(dir)
-    demand(history.missing(survey, writer))
-    demand(survey.formatVersions.has(formatVersion) ? undefined : `no file of version ${formatVersion}`)
+    failIf(history.missing(survey, writer))
+    failIf(survey.formatVersions.has(formatVersion) ? undefined : `no file of version ${formatVersion}`)
     const compressed = survey.compressedCount > 0
-    demand(compressed === test.compressed ? undefined : `${survey.compressedCount} batches are compressed`)
+    failIf(compressed === test.compressed ? undefined : `${survey.compressedCount} batches are compressed`)
     const found = await readByAll(directory, dir, readers, model.dump(), history.copies)
 
     for (const peer of readers) {
@@ -227,11 +227,11 @@ export async function exchange(test: ExchangeCase): Promise<readonly LogPeer[]> 
       })
       await peer.run(next, further, join(directory, `continued-${peer.name}.script`))
       await readByAll(directory, next, readers, nextModel.dump(), history.copies).catch((error: unknown) => {
-        throw new ExchangeError(`continued by ${peer.name}: ${told(error)}`, { cause: error })
+        throw new ExchangeError(`continued by ${peer.name}: ${errorMessage(error)}`, { cause: error })
       })
     }
   } catch (error) {
-    throw new ExchangeError(`${told(error)} (seed ${test.seed})`, { cause: error })
+    throw new ExchangeError(`${errorMessage(error)} (seed ${test.seed})`, { cause: error })
   } finally {
     await rm(directory, { recursive: true, force: true })
   }
@@ -266,19 +266,19 @@ async function readByAll(
     const dump = await reader.dump(copy)
     await rm(copy, { recursive: true, force: true })
     const difference = copies ? firstDifferenceAfterPurge(expected, dump) : firstDifference(expected, dump)
-    demand(difference && `read by ${reader.name}: ${difference}`)
+    failIf(difference && `read by ${reader.name}: ${difference}`)
     const disagreement = agreed && firstDifference(agreed, dump)
-    demand(disagreement && `${reader.name} and ${readers[0]?.name} disagree: ${disagreement}`)
+    failIf(disagreement && `${reader.name} and ${readers[0]?.name} disagree: ${disagreement}`)
     agreed ??= dump
   }
   assert(agreed !== undefined, 'no peer can read what was written')
   return agreed
 }
 
-function demand(failure: string | undefined): void {
+function failIf(failure: string | undefined): void {
   if (failure !== undefined) throw new ExchangeError(failure)
 }
 
-function told(error: unknown): string {
+function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }

@@ -45,11 +45,11 @@ export async function exchangeGap(writer: LogPeer, seed: number): Promise<void> 
     const theirs = join(directory, 'theirs')
     await cp(dir, theirs, { recursive: true })
     const expected = await writer.dump(theirs)
-    const refused = await dumpOurs(dir).then(
+    const rejected = await dumpOurs(dir).then(
       () => false,
       (error: unknown) => error instanceof RaftLogCorruptionError,
     )
-    if (!refused) throw new ExchangeError(`a directory with a gap was not refused (seed ${seed})`)
+    if (!rejected) throw new ExchangeError(`a directory with a gap was not rejected (seed ${seed})`)
     const difference = firstDifference(expected, await dumpOurs(dir, 'tolerate-any-corruption'))
     if (difference !== undefined) throw new ExchangeError(`${difference} (seed ${seed})`)
   } finally {

@@ -15,7 +15,7 @@ export const ourPeer: LogPeer = {
   knowsAtomicGroups: true,
   marksGroupsIn: [2],
   // `node:fs` has no fallocate.
-  laysOutAhead: false,
+  preallocates: false,
   recoversReplacedTails: true,
   async run(dir, script) {
     let engine: RaftEngine | undefined

@@ -17,7 +17,7 @@ export interface LogPeer {
   /** Format versions in which it writes atomic groups. Our V1 is for TiKV 6.1, which does not support them. */
   readonly marksGroupsIn: readonly (1 | 2)[]
   /** Preallocates files. */
-  readonly laysOutAhead: boolean
+  readonly preallocates: boolean
   /**
    * Can recover a log whose tail was overwritten starting at an index in an older file that has since been purged.
    * 0.2.0 panics, because it mistakes the append for a write into the compacted range.

@@ -1,4 +1,4 @@
-import { below, type Random } from '@stratakv/core'
+import { type Random, randomBelow } from '@stratakv/core'
 import type { Data } from './data.ts'
 import type { LogModel } from './log-model.ts'
 import type { OpenOptions, Script, ScriptChange, Step } from './script.ts'
@@ -35,12 +35,12 @@ export function randomScript(options: RandomScriptOptions): Script {
   const steps: Step[] = [{ type: 'open', options: options.open }]
   for (let write = 1; write <= options.writeCount; write++) {
     const changes: ScriptChange[] = []
-    for (let left = 1 + below(random, 4); left > 0; left--) {
+    for (let left = 1 + randomBelow(random, 4); left > 0; left--) {
       const change = randomChange(options, model)
       model.apply(change)
       changes.push(change)
     }
-    steps.push({ type: 'write', changes, sync: below(random, 3) === 0 })
+    steps.push({ type: 'write', changes, sync: randomBelow(random, 3) === 0 })
     for (const { step, every } of options.between ?? []) if (write % every === 0) steps.push(step)
   }
   return steps
@@ -50,28 +50,30 @@ function randomChange(
   { random, maxDataBytes, replacesTails, emptiesLogs }: RandomScriptOptions,
   model: LogModel,
 ): ScriptChange {
-  const region = regions[below(random, regions.length)]!
+  const region = regions[randomBelow(random, regions.length)]!
   const [first, next] = [model.firstIndex(region), model.nextIndex(region)]
-  const dice = below(random, 100)
-  const key = keys[below(random, keys.length)]!
-  if (dice < 20) return { type: 'put', region, key, value: new Uint8Array(below(random, 40)).fill(below(random, 256)) }
-  if (dice < 25) return { type: 'delete', region, key }
-  if (dice < 26) return { type: 'clean', region }
-  if (dice < 36 && first !== undefined && next !== undefined) {
-    const index = emptiesLogs && below(random, 12) === 0 ? next : first + below(random, next - first)
+  const roll = randomBelow(random, 100)
+  const key = keys[randomBelow(random, keys.length)]!
+  if (roll < 20)
+    return { type: 'put', region, key, value: new Uint8Array(randomBelow(random, 40)).fill(randomBelow(random, 256)) }
+  if (roll < 25) return { type: 'delete', region, key }
+  if (roll < 26) return { type: 'clean', region }
+  if (roll < 36 && first !== undefined && next !== undefined) {
+    const index = emptiesLogs && randomBelow(random, 12) === 0 ? next : first + randomBelow(random, next - first)
     return { type: 'compact', region, index }
   }
-  const replaces = replacesTails && first !== undefined && next !== undefined && below(random, 8) === 0
-  const overlap = replaces ? below(random, next - first) : 0
+  const replaces = replacesTails && first !== undefined && next !== undefined && randomBelow(random, 8) === 0
+  const overlap = replaces ? randomBelow(random, next - first) : 0
   // A snapshot only leads forward; back below what was compacted, 0.2.0 writes but cannot recover (it panics).
-  const firstIndex = next === undefined ? model.floorIndex(region) + 1 + below(random, 1_000) : next - overlap
-  const entries = Array.from({ length: 1 + below(random, 6) }, () => randomData(random, maxDataBytes))
-  return { type: 'append', region, firstIndex, term: 1 + below(random, 300), entries }
+  const firstIndex = next === undefined ? model.floorIndex(region) + 1 + randomBelow(random, 1_000) : next - overlap
+  const entries = Array.from({ length: 1 + randomBelow(random, 6) }, () => randomData(random, maxDataBytes))
+  return { type: 'append', region, firstIndex, term: 1 + randomBelow(random, 300), entries }
 }
 
 function randomData(random: Random, maxBytes: number): Data {
   // Mostly small: the large ones are there for block sizes and thresholds.
-  const length = below(random, 10) === 0 ? below(random, maxBytes) : below(random, Math.min(maxBytes, 300))
+  const length =
+    randomBelow(random, 10) === 0 ? randomBelow(random, maxBytes) : randomBelow(random, Math.min(maxBytes, 300))
   if (length < 4) return { kind: 'bytes', bytes: new Uint8Array(length).fill(length) }
-  return { kind: below(random, 2) === 0 ? 'json' : 'incompressible', seed: random.uint32(), length }
+  return { kind: randomBelow(random, 2) === 0 ? 'json' : 'incompressible', seed: random.uint32(), length }
 }

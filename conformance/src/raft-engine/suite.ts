@@ -10,7 +10,7 @@ import { cratePeer, type LogPeer } from './peers.ts'
 const defaultSeed = 6001
 const longSeedCount = 20
 /** Cases wait for the disk most of the time. */
-const casesAtATime = 3
+const caseConcurrency = 3
 
 export const raftEngineSuites: readonly Suite[] = [
   { name: 'raft-engine', languages: ['raft-engine'], run: exchangeAll },
@@ -24,7 +24,7 @@ async function exchangeAll({ programs, tally, long, seed }: SuiteContext): Promi
       rewritesOnDemand: false,
       knowsAtomicGroups: false,
       marksGroupsIn: [],
-      laysOutAhead: true,
+      preallocates: true,
       recoversReplacedTails: false,
     }),
     cratePeer('0.4.2', programs.get('raftEngine04'), {
@@ -32,7 +32,7 @@ async function exchangeAll({ programs, tally, long, seed }: SuiteContext): Promi
       rewritesOnDemand: true,
       knowsAtomicGroups: true,
       marksGroupsIn: [1, 2],
-      laysOutAhead: true,
+      preallocates: true,
       recoversReplacedTails: true,
     }),
     ourPeer,
@@ -59,12 +59,12 @@ async function exchangeAll({ programs, tally, long, seed }: SuiteContext): Promi
         }
         tally.pass(name, `read and continued by ${[...readers].join(', ')}`)
       } catch (error) {
-        tally.fail(name, told(error))
+        tally.fail(name, errorMessage(error))
       }
     }
   }
-  await Promise.all(Array.from({ length: casesAtATime }, runNext))
-  await refuseGap(tally, peers[1]!, firstSeed)
+  await Promise.all(Array.from({ length: caseConcurrency }, runNext))
+  await checkGapRejected(tally, peers[1]!, firstSeed)
   for (const writer of peers) await convertEach(tally, writer, peers, seeds)
 }
 
@@ -79,20 +79,20 @@ async function convertEach(
     for (const seed of seeds) await exchangeConverted(writer, peers, seed)
     tally.pass(name, 'into either version, and read as before')
   } catch (error) {
-    tally.fail(name, told(error))
+    tally.fail(name, errorMessage(error))
   }
 }
 
-async function refuseGap(tally: Tally, writer: LogPeer, seed: number): Promise<void> {
+async function checkGapRejected(tally: Tally, writer: LogPeer, seed: number): Promise<void> {
   const name = `raft-engine/${writer.name}-v2-gap`
   try {
     await exchangeGap(writer, seed)
     tally.pass(name, 'rejected by ours, and read in tolerate-any-corruption mode')
   } catch (error) {
-    tally.fail(name, told(error))
+    tally.fail(name, errorMessage(error))
   }
 }
 
-function told(error: unknown): string {
+function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }

@@ -1,12 +1,12 @@
 import {
   appendThread,
   applyThread,
-  changesText,
-  confStateText,
   type Entry,
   entryName,
+  formatChanges,
+  formatConfState,
+  formatId,
   type HardState,
-  idText,
   type Message,
   messageName,
   type NodeId,
@@ -62,12 +62,12 @@ export function indent(text: string): string {
 function entryText({ type, term, index, data }: Entry): string {
   const head = `${term}/${index} ${entryName(type)}`
   if (type === 'normal') return `${head} ${quoted(data)}`
-  const changes = changesText(scenarioConfChanges.decode(type, data).changes)
+  const changes = formatChanges(scenarioConfChanges.decode(type, data).changes)
   return changes === '' ? head : `${head} ${changes}`
 }
 
 function snapshotText({ index, term, confState }: Snapshot): string {
-  return `Index:${index} Term:${term} ConfState:${confStateText(confState)}`
+  return `Index:${index} Term:${term} ConfState:${formatConfState(confState)}`
 }
 
 function hardStateText({ term, vote, commit }: HardState): string {
@@ -81,7 +81,7 @@ function isEmpty({ term, vote, commit }: HardState): boolean {
 function nodeText(id: NodeId): string {
   if (id === appendThread) return 'AppendThread'
   if (id === applyThread) return 'ApplyThread'
-  return id === 0 ? 'None' : idText(id)
+  return id === 0 ? 'None' : formatId(id)
 }
 
 /** As Go's `%q` prints bytes. */

@@ -2,12 +2,12 @@ import {
   appendThread,
   applyThread,
   type ConfChangeTransition,
+  formatProgress,
   isVoter,
   type Message,
   messageName,
   type NodeId,
   newMessage,
-  progressText,
   roleName,
   type Snapshot,
 } from '@stratakv/raft'
@@ -46,10 +46,10 @@ export class Interaction {
       failure = error instanceof Error ? error.message : String(error)
     }
     args.end()
-    const { isQuiet } = this.#output
+    const { isSilent } = this.#output
     if (level !== undefined) this.#output.level = before
     const printed = this.#output.take()
-    if (isQuiet) return failure === '' ? 'ok' : failure
+    if (isSilent) return failure === '' ? 'ok' : failure
     return printed + failure === '' ? 'ok' : printed + failure
   }
 
@@ -211,8 +211,8 @@ const handlers: Readonly<Record<string, Handler>> = {
       heartbeatTicks,
       preVote: args.flag('prevote'),
       checkQuorum: args.flag('checkquorum'),
-      skipsConfChangeChecks: args.flag('disable-conf-change-validation'),
-      stepsDownOnRemoval: args.flag('step-down-on-removal'),
+      disableConfChangeValidation: args.flag('disable-conf-change-validation'),
+      stepDownOnRemoval: args.flag('step-down-on-removal'),
       ...(reads === 'lease-based' ? { reads: 'lease' as const } : {}),
       ...(inflight === undefined ? {} : { maxInflightCount: inflight }),
       ...(committedSize === undefined ? {} : { maxApplyingBytes: committedSize }),
@@ -272,7 +272,7 @@ const handlers: Readonly<Record<string, Handler>> = {
   },
   status: (environment, args) => {
     for (const [id, progress] of environment.node(args.nextId()).raft.progress) {
-      environment.output.print(`${id}: ${progressText(progress)}\n`)
+      environment.output.print(`${id}: ${formatProgress(progress)}\n`)
     }
   },
   'raft-state': (environment) => {

@@ -1,4 +1,4 @@
-import { type Members, MembershipChanger, membershipText, noMembership, progressText } from '@stratakv/raft'
+import { formatMembership, formatProgress, type Members, MembershipChanger, noMembership } from '@stratakv/raft'
 import type { ScenarioCommand } from '@stratakv/testkit'
 import { Arguments, ScenarioCommandError } from './arguments.ts'
 import { parseChanges } from './conf-changes.ts'
@@ -28,8 +28,8 @@ export class MembershipScenario {
     const { membership, progress } = this.#members
     const rows = [...progress.keys()]
       .sort((left, right) => left - right)
-      .map((id) => `${id}: ${progressText(progress.get(id)!)}\n`)
-    return `${membershipText(membership)}\n${rows.join('')}`
+      .map((id) => `${id}: ${formatProgress(progress.get(id)!)}\n`)
+    return `${formatMembership(membership)}\n${rows.join('')}`
   }
 }
 

@@ -24,7 +24,7 @@ export class ScenarioOutput implements RaftLogger {
     this.#text += `${level.toUpperCase()} ${text}\n`
   }
 
-  get isQuiet(): boolean {
+  get isSilent(): boolean {
     return this.level === 'none'
   }
 

@@ -1,5 +1,5 @@
 import {
-  AppendMessagesNode,
+  AsyncStorageNode,
   type Entry,
   type HardState,
   MemoryRaftStorage,
@@ -32,7 +32,7 @@ export interface ScenarioNodeOptions {
 
 /** One node of a scenario, its storage, and the work that the storage has been given. */
 export class ScenarioNode {
-  readonly raft: SyncNode | AppendMessagesNode
+  readonly raft: SyncNode | AsyncStorageNode
   readonly storage: ScenarioStorage
   readonly appendWork: Message[] = []
   readonly applyWork: Message[] = []
@@ -45,7 +45,7 @@ export class ScenarioNode {
     const random = { uint32: () => 0 }
     const deps = { storage: this.storage, confChanges: scenarioConfChanges, random, logger }
     const options = { ...raft, ...(bootstrap === undefined ? {} : { applied: bootstrap.index }) }
-    this.raft = isAsync ? new AppendMessagesNode(deps, options) : new SyncNode(deps, options)
+    this.raft = isAsync ? new AsyncStorageNode(deps, options) : new SyncNode(deps, options)
   }
 
   /** What a synchronous node does between the two halves of a Ready. */

@@ -9,12 +9,12 @@ it('a process that exits by itself is reported, and one that was killed is not',
   const node = new ClusterProcess('node', [])
   const nodeArgs = ['-e', 'console.log("ready"); process.stdin.on("data", () => process.exit(0))']
   const exited = new Promise<Error>((onUnexpectedExit) => {
-    node.options = { nodeArgs, takesLines: true, onUnexpectedExit }
+    node.options = { nodeArgs, hasStdin: true, onUnexpectedExit }
   })
   await node.start(systemClock())
   await node.end('SIGKILL')
   await node.start(systemClock())
-  node.program!.tell('exit')
+  node.program!.writeLine('exit')
   expect((await exited).message).toContain('exited unexpectedly (0)')
 })
 

@@ -6,7 +6,7 @@ import { openCustomNode } from '../src/custom-node.ts'
 
 const anywhere = { 'server.addr': '127.0.0.1:0', 'embedded-pd.addr': '127.0.0.1:0', 'server.status-addr': '' }
 
-async function askPd(address: string, what: string): Promise<unknown> {
+async function getFromPd(address: string, what: string): Promise<unknown> {
   return (await fetch(`http://${address}/pd/api/v1/${what}`)).json()
 }
 
@@ -17,8 +17,8 @@ describe('a custom node', () => {
     try {
       for (let round = 0; round < 2; round++) {
         const { endpoints, close } = await openCustomNode(dataDir, anywhere)
-        const members = (await askPd(endpoints.pd, 'members')) as { header: { cluster_id: number } }
-        const { stores } = (await askPd(endpoints.pd, 'stores')) as { stores: { store: { address: string } }[] }
+        const members = (await getFromPd(endpoints.pd, 'members')) as { header: { cluster_id: number } }
+        const { stores } = (await getFromPd(endpoints.pd, 'stores')) as { stores: { store: { address: string } }[] }
         expect(stores.map(({ store }) => store.address)).toEqual([endpoints.store])
         clusterIds.push(members.header.cluster_id)
         await close()

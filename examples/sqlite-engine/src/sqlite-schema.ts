@@ -1,7 +1,7 @@
 import type { Statement } from 'node-sqlite3-wasm'
 
 /** `until` of a row that no later write has replaced: larger than any version, exact as a JavaScript number. */
-export const currentUntil = Number.MAX_SAFE_INTEGER
+const currentUntil = Number.MAX_SAFE_INTEGER
 
 /**
  * A row is one value of one key for the versions `since <= version < until`; a version is one write. A snapshot is thus a

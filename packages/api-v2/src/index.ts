@@ -19,42 +19,42 @@ export {
   maxKeyspaceId,
   splitKeyspaceKey,
 } from './keyspace.ts'
-export { intersection, isEmpty, KeyRangeSet, subtract } from './move/key-range-set.ts'
+export { intersection, isEmpty, KeyRangeSet, subtract } from './migration/key-range-set.ts'
 export {
-  type MovePhase,
-  MoveRecordError,
-  type MoveState,
-  moveRecordPrefix,
-  moveStateName,
-  noMove,
-  readMoveState,
+  initialMigrationState,
+  type MigrationPhase,
+  MigrationRecordError,
+  type MigrationState,
+  migrationRecordPrefix,
+  migrationStateName,
+  parseMigrationState,
   reportingStore,
   type StoreReport,
   storeReportName,
   type V1Caller,
-} from './move/move-record.ts'
+} from './migration/migration-record.ts'
 export {
-  commitObstacles,
-  enter,
-  lastingObstacles,
-  lateStores,
-  type MoveView,
-  minQuietSeconds,
+  commitBlockers,
+  enterPhase,
+  laggingStores,
+  type MigrationView,
+  minV1IdleSeconds,
   nextState,
-  openRanges,
-} from './move/move-steps.ts'
+  pendingRanges,
+  persistentBlockers,
+} from './migration/migration-steps.ts'
 export {
   isReservedKey,
   isTidbKey,
   isVersionKey,
-  movedKey,
-  movedPart,
-  movedRange,
+  migrationTargetRange,
+  toV1Range,
+  toV2Key,
+  toV2Range,
   type V1KeyKind,
   v1KeyKindOf,
   v1KeyOf,
-  v1Part,
-} from './move/v1-key.ts'
+} from './migration/v1-key.ts'
 export { requestVersionName } from './request-version.ts'
 export { v1 } from './v1.ts'
 export { v1Ttl } from './v1-ttl.ts'

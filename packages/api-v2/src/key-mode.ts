@@ -1,4 +1,4 @@
-import { checkArgument, checkBytes, compareBytes, type RequestRange, requestRangeCheck } from '@stratakv/core'
+import { checkArgument, checkBytes, compareBytes, type KeyRange, keyRangeCheck } from '@stratakv/core'
 
 /**
  * The key mode of an API V2 key, determined by its first byte: `r` for raw clients, `x` for transactional clients, and
@@ -25,8 +25,8 @@ export function keyModeOf(key: Uint8Array): KeyMode | undefined {
  * TiKV 6.1 also rejects the transactional range `[t, u)` and the full range of the last keyspace,
  * `[78 FF FF FF, 79 00 00 00)`. This function accepts any representation of the end of a mode as the upper bound.
  */
-export function rangeModeOf(range: RequestRange): KeyMode | undefined {
-  checkArgument('range', range, requestRangeCheck)
+export function rangeModeOf(range: KeyRange): KeyMode | undefined {
+  checkArgument('range', range, keyRangeCheck)
   const { start, end } = range
   if (start.length === 0 || end.length === 0) return undefined
   const [lower, upper] = compareBytes(start, end) <= 0 ? [start, end] : [end, start]

@@ -1,4 +1,4 @@
-import { assert, checkArgument, checkBytes, concatBytes, is, type RequestRange } from '@stratakv/core'
+import { assert, checkArgument, checkBytes, concatBytes, is, type KeyRange } from '@stratakv/core'
 
 /** Keyspace IDs occupy three bytes of each key, so they are below 2^24. */
 export const maxKeyspaceId = 0xff_ffff
@@ -24,7 +24,7 @@ export function keyspacePrefix(mode: KeyspaceMode, id: number): Uint8Array {
  * Returns the unencoded range of the keyspace's keys in this mode. The last keyspace ends at `s` or `y` followed by
  * three zeros.
  */
-export function keyspaceRange(mode: KeyspaceMode, id: number): RequestRange {
+export function keyspaceRange(mode: KeyspaceMode, id: number): KeyRange {
   checkArgument('mode', mode, keyspaceModeCheck)
   checkArgument('id', id, is.unsigned)
   const start = keyspacePrefix(mode, id)

@@ -57,12 +57,12 @@ describe('the bytes that TiKV stores', () => {
 
   it('rejects keys that are not encoded', () => {
     expect(() => version.decodeRawKey(ascii('readme'))).toThrow(MalformedRawDataError)
-    expect(() => version.decodeRawKey(hex(`72${zeros(7)}f8 00`))).toThrow(/bytes behind/)
+    expect(() => version.decodeRawKey(hex(`72${zeros(7)}f8 00`))).toThrow(/trailing bytes/)
     expect(() => versions.splitVersionKey(hex('72'))).toThrow(MalformedRawDataError)
   })
 
   it('rejects the timestamp 0', () => {
-    expect(() => versions.versionKey(version.encodeRawKey(ascii('r')), 0n)).toThrow(/timestamp 0/)
+    expect(() => versions.versionKey(version.encodeRawKey(ascii('r')), 0n)).toThrow(/non-zero timestamp/)
   })
 
   it('clamps an expiry to 64 bits', () => {

@@ -11,7 +11,7 @@ apiVersionCompliance(
       name: 'V1ttl',
       hasTtl: true,
       hasVersions: false,
-      takes: { raw: [0], txn: [] },
+      accepts: { raw: [0], txn: [] },
       rawColumnFamilies: { '': 'default', default: 'default', lock: 'lock', write: 'write' },
     },
   },

@@ -11,7 +11,7 @@ apiVersionCompliance(
       name: 'V1',
       hasTtl: false,
       hasVersions: false,
-      takes: { raw: [0], txn: [0] },
+      accepts: { raw: [0], txn: [0] },
       rawColumnFamilies: { '': 'default', default: 'default', lock: 'lock', write: 'write' },
     },
   },

@@ -15,7 +15,7 @@ apiVersionCompliance(
       name: 'V2',
       hasTtl: true,
       hasVersions: true,
-      takes: { raw: [2], txn: [0, 2] },
+      accepts: { raw: [2], txn: [0, 2] },
       rawColumnFamilies: { '': 'default' },
     },
   },

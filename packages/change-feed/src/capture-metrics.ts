@@ -2,14 +2,17 @@ import type { Counter, Gauge, Histogram, Telemetry } from '@stratakv/core'
 
 /** TiKV's CDC metrics. */
 export class CaptureMetrics {
-  readonly #regions: Gauge
-  readonly #scans: Gauge
+  readonly #setRegionCount: Gauge
+  readonly #setScanCounts: Gauge
   readonly #scanBytes: Counter
   readonly #scanSeconds: Histogram
 
   constructor(telemetry: Telemetry) {
-    this.#regions = telemetry.gauge({ name: 'tikv_cdc_captured_region_total', help: 'Regions with a subscriber' })
-    this.#scans = telemetry.gauge({
+    this.#setRegionCount = telemetry.gauge({
+      name: 'tikv_cdc_captured_region_total',
+      help: 'Regions with a subscriber',
+    })
+    this.#setScanCounts = telemetry.gauge({
       name: 'tikv_cdc_scan_tasks',
       help: 'Incremental scans: total (running or queued) and ongoing',
       labels: ['type'],
@@ -24,20 +27,20 @@ export class CaptureMetrics {
     })
   }
 
-  regions(count: number): void {
-    this.#regions.set(count)
+  setRegionCount(count: number): void {
+    this.#setRegionCount.set(count)
   }
 
-  scans(wantedCount: number, runningCount: number): void {
-    this.#scans.set(wantedCount, 'total')
-    this.#scans.set(runningCount, 'ongoing')
+  setScanCounts(totalCount: number, runningCount: number): void {
+    this.#setScanCounts.set(totalCount, 'total')
+    this.#setScanCounts.set(runningCount, 'ongoing')
   }
 
-  read(sizeBytes: number): void {
+  addScanBytes(sizeBytes: number): void {
     this.#scanBytes.add(sizeBytes)
   }
 
-  scanned(tookMs: number): void {
-    this.#scanSeconds.observe(tookMs / 1000)
+  observeScan(durationMs: number): void {
+    this.#scanSeconds.observe(durationMs / 1000)
   }
 }

@@ -17,7 +17,7 @@ import { CaptureMetrics } from './capture-metrics.ts'
 import { type ChangeQueue, changeQueueCheck } from './change-queue.ts'
 import type { ChangeRow } from './change-row.ts'
 import {
-  type CapturedStoreFacts,
+  type CaptureSource,
   IncrementalScans,
   type IncrementalScansOptions,
   incrementalScansOptionsCheck,
@@ -27,7 +27,7 @@ import { Subscription, type SubscriptionRequest, subscriptionRequestCheck } from
 import { transactionRows } from './transaction-rows.ts'
 import { oldValueSteps } from './transaction-scan.ts'
 
-export interface ChangeCaptureDeps extends CapturedStoreFacts {
+export interface ChangeCaptureDeps extends CaptureSource {
   readonly telemetry: Telemetry
   /** Registers an observer for the regions of the store. Returns a function that removes it. */
   observe(observer: RegionObserver): () => void
@@ -95,7 +95,7 @@ export class ChangeCapture {
     const subscription: Subscription = new Subscription(request, {
       queue,
       readOldValues: (rows) => this.#readOldValues(request.regionId, rows),
-      onEnd: () => this.#forget(subscription),
+      onEnd: () => this.#unregister(subscription),
     })
     void this.#begin(subscription)
     return subscription
@@ -113,7 +113,7 @@ export class ChangeCapture {
 
   async #begin(subscription: Subscription): Promise<void> {
     try {
-      await this.#scans.run(subscription, () => this.#listen(subscription))
+      await this.#scans.run(subscription, () => this.#register(subscription))
       // Send the current resolved timestamp, because no newer one arrives while a lock holds it back.
       subscription.resolve(this.#deps.resolvedTs(subscription.request.regionId) ?? 0n)
       if (!subscription.isEnded) this.#deps.onWaiting()
@@ -126,33 +126,33 @@ export class ChangeCapture {
   readonly #observer: RegionObserver = {
     onWrite: ({ id }, write) => {
       const subscriptions = this.#byRegion.get(id)
-      if (subscriptions !== undefined) this.#wrote(subscriptions, write)
+      if (subscriptions !== undefined) this.#onWrite(subscriptions, write)
     },
-    onEndLeading: ({ id }) => this.#endAll(id, () => new NotLeaderError(id, this.#deps.leaderOf(id))),
-    onRegionChange: (change) => this.#changed(change),
+    onLoseLeadership: ({ id }) => this.#endAll(id, () => new NotLeaderError(id, this.#deps.leaderOf(id))),
+    onRegionChange: (change) => this.#onRegionChange(change),
   }
 
-  #listen(subscription: Subscription): void {
+  #register(subscription: Subscription): void {
     const { regionId } = subscription.request
     const others = this.#byRegion.get(regionId)
     if (others === undefined) this.#byRegion.set(regionId, new Set([subscription]))
     else others.add(subscription)
     this.#stopObserving ??= this.#deps.observe(this.#observer)
-    this.#metrics.regions(this.#byRegion.size)
+    this.#metrics.setRegionCount(this.#byRegion.size)
   }
 
-  #forget(subscription: Subscription): void {
+  #unregister(subscription: Subscription): void {
     const { regionId } = subscription.request
     const left = this.#byRegion.get(regionId)
     left?.delete(subscription)
     if (left?.size === 0) this.#byRegion.delete(regionId)
-    this.#metrics.regions(this.#byRegion.size)
+    this.#metrics.setRegionCount(this.#byRegion.size)
     if (this.#byRegion.size > 0) return
     this.#stopObserving?.()
     this.#stopObserving = undefined
   }
 
-  #wrote(subscriptions: ReadonlySet<Subscription>, { index, changes }: AppliedWrite): void {
+  #onWrite(subscriptions: ReadonlySet<Subscription>, { index, changes }: AppliedWrite): void {
     // Subscribers of one kind share the rows.
     const rowsOf = new Map<'raw' | 'transactional', readonly ChangeRow[]>()
     let isCommitted = false
@@ -164,7 +164,7 @@ export class ChangeCapture {
           rows = kind === 'raw' ? rawRows(changes, this.#deps.apiVersion()) : transactionRows(changes)
           rowsOf.set(kind, rows)
         }
-        if (subscription.wrote(index, rows)) isCommitted = true
+        if (subscription.onWrite(index, rows)) isCommitted = true
       } catch (error) {
         // The write has a record that cannot be read. An observer must not throw.
         subscription.end(error as StrataError)
@@ -173,7 +173,7 @@ export class ChangeCapture {
     if (isCommitted) this.#deps.onWaiting()
   }
 
-  #changed(change: RegionChange): void {
+  #onRegionChange(change: RegionChange): void {
     const { region } = change
     const regions = change.type === 'split' ? [region, ...change.created] : [region]
     this.#endAll(region.id, ({ epoch }) => {

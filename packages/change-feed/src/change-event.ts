@@ -2,14 +2,14 @@ import type { LogIndex, RegionId, StrataError, Timestamp } from '@stratakv/core'
 import type { ChangeRow } from './change-row.ts'
 
 /** Identifies a subscription within a stream. The client chooses the request id. */
-export interface SubscriptionName {
+export interface SubscriptionId {
   readonly regionId: RegionId
   readonly requestId: number
 }
 
 export interface ChangedRows {
   readonly type: 'rows'
-  readonly of: SubscriptionName
+  readonly subscription: SubscriptionId
   /** Position of the write in the region's log; 0 for rows from the incremental scan. */
   readonly index: LogIndex
   readonly rows: readonly ChangeRow[]
@@ -22,7 +22,7 @@ export interface ChangedRows {
  */
 export type ChangeEvent =
   | ChangedRows
-  | { readonly type: 'initialized'; readonly of: SubscriptionName }
+  | { readonly type: 'initialized'; readonly subscription: SubscriptionId }
   /** All changes up to these timestamps have been emitted. */
-  | { readonly type: 'resolved'; readonly timestamps: ReadonlyMap<SubscriptionName, Timestamp> }
-  | { readonly type: 'ended'; readonly of: SubscriptionName; readonly error: StrataError }
+  | { readonly type: 'resolved'; readonly timestamps: ReadonlyMap<SubscriptionId, Timestamp> }
+  | { readonly type: 'ended'; readonly subscription: SubscriptionId; readonly error: StrataError }

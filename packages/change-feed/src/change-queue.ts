@@ -1,11 +1,11 @@
 import { type ByteQuota, checkArgument, is, type Timestamp } from '@stratakv/core'
-import type { ChangeEvent, SubscriptionName } from './change-event.ts'
+import type { ChangeEvent, SubscriptionId } from './change-event.ts'
 
 export interface ChangeQueueOptions {
   /** The memory quota shared by all streams of the store. */
   readonly total: ByteQuota
   /** Limit for this stream, so that one slow reader cannot use up the total. */
-  readonly maxOwnBytes: number
+  readonly maxStreamBytes: number
   /**
    * Called when events are ready to be sent. `soon`: there are a few rows and more may follow, so batching saves work.
    * `now`: there are many rows, or another kind of event. Must not throw, and must not dequeue the events
@@ -18,16 +18,16 @@ export interface ChangeQueueOptions {
  * Once half of the shared quota is used, a stream may use only this fraction of its own limit. The rest is kept for
  * subscribers that keep up.
  */
-const partWhenTight = 1 / 16
+const fractionUnderPressure = 1 / 16
 /** Scans pause while more than this is queued. It is enough to keep a fast reader busy while the next page is read. */
-const scanMarkBytes = 4 * 1024 * 1024
+const scanHighWaterBytes = 4 * 1024 * 1024
 /** Queued rows of this size are sent without waiting for more. */
-const maxGatheredBytes = 64 * 1024
+const maxBatchBytes = 64 * 1024
 
 export const changeQueueCheck = is.implementing('ChangeQueue', 'tryReserve', 'reserve')
 const changeQueueOptionsCheck = is.object<ChangeQueueOptions>({
-  total: is.implementing('ByteQuota', 'tryTake', 'take'),
-  maxOwnBytes: is.nonNegative,
+  total: is.implementing('ByteQuota', 'tryAcquire', 'acquire'),
+  maxStreamBytes: is.nonNegative,
   onEvent: is.function,
 })
 
@@ -39,9 +39,9 @@ export class ChangeQueue {
   readonly #options: ChangeQueueOptions
   #events: ChangeEvent[] = []
   /** The resolved timestamps in the queue. There is one such event at most. */
-  #resolved: Map<SubscriptionName, Timestamp> | undefined
+  #resolved: Map<SubscriptionId, Timestamp> | undefined
   /** This stream's share of the total quota, for queued events and for rows that are not queued yet. */
-  #takenBytes = 0
+  #reservedBytes = 0
   #queuedBytes = 0
   #waiting: (() => void)[] = []
   #isClosed = false
@@ -55,36 +55,36 @@ export class ChangeQueue {
     return this.#events.length
   }
 
-  get takenBytes(): number {
-    return this.#takenBytes
+  get reservedBytes(): number {
+    return this.#reservedBytes
   }
 
   /** Reserves memory for the rows of a write. Returns false, and reserves nothing, if a quota is exhausted. */
-  tryTake(sizeBytes: number): boolean {
-    const { total, maxOwnBytes } = this.#options
-    const isTight = total.usedBytes * 2 >= total.limitBytes
-    if (this.#takenBytes + sizeBytes > maxOwnBytes * (isTight ? partWhenTight : 1)) return false
-    if (!total.tryTake(sizeBytes)) return false
-    this.#takenBytes += sizeBytes
+  tryReserve(sizeBytes: number): boolean {
+    const { total, maxStreamBytes } = this.#options
+    const isUnderPressure = total.usedBytes * 2 >= total.limitBytes
+    if (this.#reservedBytes + sizeBytes > maxStreamBytes * (isUnderPressure ? fractionUnderPressure : 1)) return false
+    if (!total.tryAcquire(sizeBytes)) return false
+    this.#reservedBytes += sizeBytes
     return true
   }
 
   /** Reserves memory for data that was already read, even beyond the limits. */
-  take(sizeBytes: number): void {
-    this.#options.total.take(sizeBytes)
-    this.#takenBytes += sizeBytes
+  reserve(sizeBytes: number): void {
+    this.#options.total.acquire(sizeBytes)
+    this.#reservedBytes += sizeBytes
   }
 
-  giveBack(sizeBytes: number): void {
-    this.#options.total.giveBack(sizeBytes)
-    this.#takenBytes -= sizeBytes
+  unreserve(sizeBytes: number): void {
+    this.#options.total.release(sizeBytes)
+    this.#reservedBytes -= sizeBytes
   }
 
   /**
    * Resolves when a scan may read its next page, or when the queue is closed. Returns `undefined` if it need not wait.
    */
-  roomForScan(): Promise<void> | undefined {
-    if (this.#queuedBytes < scanMarkBytes || this.#isClosed) return undefined
+  waitForCapacity(): Promise<void> | undefined {
+    if (this.#queuedBytes < scanHighWaterBytes || this.#isClosed) return undefined
     return new Promise((resolve) => this.#waiting.push(resolve))
   }
 
@@ -98,12 +98,12 @@ export class ChangeQueue {
    * Adds a resolved timestamp after all queued events. A slow reader receives fewer of them: none is added while an
    * earlier one is queued before other events. The next timestamp supersedes it anyway.
    */
-  resolve(name: SubscriptionName, timestamp: Timestamp): void {
+  resolve(id: SubscriptionId, timestamp: Timestamp): void {
     const last = this.#events.at(-1)
     if (this.#resolved === undefined) {
-      this.#resolved = new Map([[name, timestamp]])
+      this.#resolved = new Map([[id, timestamp]])
       this.#add({ type: 'resolved', timestamps: this.#resolved })
-    } else if (last?.type === 'resolved') this.#resolved.set(name, timestamp)
+    } else if (last?.type === 'resolved') this.#resolved.set(id, timestamp)
   }
 
   /** Dequeues the oldest events: at least one, and up to `maxBytes` bytes of rows. */
@@ -123,11 +123,11 @@ export class ChangeQueue {
   }
 
   /** Removes all events of one subscription. */
-  drop(name: SubscriptionName): void {
+  drop(id: SubscriptionId): void {
     let sizeBytes = 0
-    this.#resolved?.delete(name)
+    this.#resolved?.delete(id)
     this.#events = this.#events.filter((event) => {
-      if (event.type === 'resolved' || event.of !== name) return true
+      if (event.type === 'resolved' || event.subscription !== id) return true
       if (event.type === 'rows') sizeBytes += event.sizeBytes
       return false
     })
@@ -143,16 +143,16 @@ export class ChangeQueue {
 
   #add(event: ChangeEvent): void {
     this.#events.push(event)
-    if (event.type !== 'rows' || this.#queuedBytes >= maxGatheredBytes) this.#options.onEvent('now')
+    if (event.type !== 'rows' || this.#queuedBytes >= maxBatchBytes) this.#options.onEvent('now')
     else if (this.#events.length === 1) this.#options.onEvent('soon')
   }
 
   #release(sizeBytes: number): void {
     this.#queuedBytes -= sizeBytes
-    this.giveBack(sizeBytes)
-    if (this.#queuedBytes >= scanMarkBytes) return
+    this.unreserve(sizeBytes)
+    if (this.#queuedBytes >= scanHighWaterBytes) return
     const waiting = this.#waiting
     this.#waiting = []
-    for (const goOn of waiting) goOn()
+    for (const resume of waiting) resume()
   }
 }

@@ -1,4 +1,4 @@
-import { compareBytes, type EngineIterator, type MaybePromise, type RequestRange } from '@stratakv/core'
+import { compareBytes, type EngineIterator, type KeyRange, type MaybePromise } from '@stratakv/core'
 import { isVersionOf, type Steps, versionsEnd, wait } from '@stratakv/mvcc'
 import type { ChangeRow } from './change-row.ts'
 
@@ -22,7 +22,7 @@ export const maxPageBytes = 1024 * 1024
 const stepsBeforeSeek = 8
 
 /** Moves the cursor past the remaining versions of `key`. */
-export function* leaveKey(cursor: EngineIterator, key: Uint8Array): Steps<void> {
+export function* skipVersions(cursor: EngineIterator, key: Uint8Array): Steps<void> {
   for (let step = 0; step < stepsBeforeSeek; step++) {
     yield* wait(cursor.next())
     if (!cursor.valid || !isVersionOf(cursor.key, key)) return
@@ -31,7 +31,7 @@ export function* leaveKey(cursor: EngineIterator, key: Uint8Array): Steps<void> 
 }
 
 /** The intersection of two ranges; `undefined` if it is empty. */
-export function commonRange(left: RequestRange, right: RequestRange): RequestRange | undefined {
+export function intersectRanges(left: KeyRange, right: KeyRange): KeyRange | undefined {
   const start = compareBytes(left.start, right.start) >= 0 ? left.start : right.start
   const isLeftEnd = right.end.length === 0 || (left.end.length > 0 && compareBytes(left.end, right.end) <= 0)
   const end = isLeftEnd ? left.end : right.end

@@ -14,10 +14,10 @@ import {
 import { encodeKey, MvccCorruptionError } from '@stratakv/mvcc'
 import type { CaptureMetrics } from './capture-metrics.ts'
 import { rowBytes } from './change-row.ts'
-import { type ChangeScan, commonRange } from './change-scan.ts'
+import { type ChangeScan, intersectRanges } from './change-scan.ts'
 import { ChangesCollectedError, ChangesUnreadableError } from './errors.ts'
 import { RawScan } from './raw-scan.ts'
-import { ScanTurns } from './scan-turns.ts'
+import { ScanLimiter } from './scan-limiter.ts'
 import type { Subscription, SubscriptionRequest } from './subscription.ts'
 import { TransactionScan } from './transaction-scan.ts'
 
@@ -28,7 +28,7 @@ export interface IndexedSnapshot {
 }
 
 /** What change capture needs to know of a store. */
-export interface CapturedStoreFacts {
+export interface CaptureSource {
   readonly clock: Clock
   /** The API version of the store, which may be migrated to V2 at run time. */
   apiVersion(): ApiVersion
@@ -38,7 +38,7 @@ export interface CapturedStoreFacts {
   safePoint(): Promise<Timestamp>
 }
 
-export interface IncrementalScansDeps extends CapturedStoreFacts {
+export interface IncrementalScansDeps extends CaptureSource {
   readonly metrics: CaptureMetrics
 }
 
@@ -58,14 +58,14 @@ export interface IncrementalScansOptions {
 export class IncrementalScans {
   readonly #deps: IncrementalScansDeps
   readonly #options: IncrementalScansOptions
-  readonly #turns: ScanTurns
+  readonly #limiter: ScanLimiter
   #count = 0
 
   constructor(deps: IncrementalScansDeps, options: IncrementalScansOptions) {
     this.#deps = deps
     this.#options = options
     const { scanConcurrency: concurrency, scanBytesPerSecond: bytesPerSecond } = options
-    this.#turns = new ScanTurns(deps.clock, { concurrency, bytesPerSecond })
+    this.#limiter = new ScanLimiter(deps.clock, { concurrency, bytesPerSecond })
   }
 
   /**
@@ -79,18 +79,18 @@ export class IncrementalScans {
     if (this.#count >= this.#options.maxScanCount) throw new ServerIsBusyError('too many pending incremental scans')
     this.#count++
     try {
-      await this.#turns.enter()
+      await this.#limiter.acquire()
       try {
-        this.#showCounts()
+        this.#updateMetrics()
         if (subscription.isEnded) return
         onBegin()
         await this.#scan(subscription)
       } finally {
-        this.#turns.leave()
+        this.#limiter.release()
       }
     } finally {
       this.#count--
-      this.#showCounts()
+      this.#updateMetrics()
     }
   }
 
@@ -100,7 +100,7 @@ export class IncrementalScans {
     const startedAt = clock.now()
     const { snapshot, index } = await this.#deps.snapshot({ regionId, epoch })
     try {
-      subscription.scanBegins(index)
+      subscription.onScanStart(index)
       // Fetch the safe point after taking the snapshot: anything that GC removed from the snapshot is below a safe
       // point no later than this one.
       const safePoint = await this.#safePoint()
@@ -109,8 +109,8 @@ export class IncrementalScans {
     } finally {
       snapshot.release()
     }
-    subscription.scanEnds()
-    metrics.scanned(clock.now() - startedAt)
+    subscription.onScanEnd()
+    metrics.observeScan(clock.now() - startedAt)
   }
 
   async #safePoint(): Promise<Timestamp> {
@@ -130,10 +130,10 @@ export class IncrementalScans {
         const rows = await scan.next()
         if (rows === undefined) return
         const readBytes = rows.reduce((sum, row) => sum + rowBytes(row), 0)
-        this.#deps.metrics.read(readBytes)
-        subscription.scanned(rows)
-        since = await this.#turns.pause(since, readBytes)
-        await subscription.roomForScan()
+        this.#deps.metrics.addScanBytes(readBytes)
+        subscription.onScanRows(rows)
+        since = await this.#limiter.throttle(since, readBytes)
+        await subscription.waitForCapacity()
       }
     } catch (error) {
       const isCorrupt =
@@ -148,23 +148,23 @@ export class IncrementalScans {
 
   /** Returns `undefined` if the subscribed range contains no key of the region. */
   #open(
-    { range: wanted, checkpoint, mode, wantsOldValues }: SubscriptionRequest,
+    { range: requested, checkpoint, mode, includeOldValues }: SubscriptionRequest,
     snapshot: KvSnapshot,
   ): ChangeScan | undefined {
     const apiVersion = this.#deps.apiVersion()
     const { startKey, endKey } = snapshot.region
-    const encoded = { start: encodedBound(wanted.start), end: encodedBound(wanted.end) }
-    const range = commonRange(encoded, { start: startKey, end: endKey })
+    const encoded = { start: encodedBound(requested.start), end: encodedBound(requested.end) }
+    const range = intersectRanges(encoded, { start: startKey, end: endKey })
     const rawKeys = mode === 'raw' ? apiVersion.rawVersions?.range : undefined
-    const inMode = range && rawKeys ? commonRange(range, rawKeys) : range
+    const inMode = range && rawKeys ? intersectRanges(range, rawKeys) : range
     if (inMode === undefined) return undefined
     return mode === 'raw'
       ? new RawScan(snapshot, { range: inMode, checkpoint, apiVersion })
-      : new TransactionScan(snapshot, { range: inMode, checkpoint, readsOldValues: wantsOldValues })
+      : new TransactionScan(snapshot, { range: inMode, checkpoint, includeOldValues })
   }
 
-  #showCounts(): void {
-    this.#deps.metrics.scans(this.#count, this.#turns.runningCount)
+  #updateMetrics(): void {
+    this.#deps.metrics.setScanCounts(this.#count, this.#limiter.runningCount)
   }
 }
 

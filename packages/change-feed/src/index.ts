@@ -9,11 +9,11 @@
  * await resolved.advance()
  */
 export { ChangeCapture, type ChangeCaptureDeps } from './change-capture.ts'
-export type { ChangedRows, ChangeEvent, SubscriptionName } from './change-event.ts'
+export type { ChangedRows, ChangeEvent, SubscriptionId } from './change-event.ts'
 export { ChangeQueue, type ChangeQueueOptions } from './change-queue.ts'
 export type { ChangeRow, ChangeStage } from './change-row.ts'
 export { ChangesCollectedError, ChangesUnreadableError, CongestedError } from './errors.ts'
-export type { CapturedStoreFacts, IncrementalScansOptions, IndexedSnapshot } from './incremental-scans.ts'
+export type { CaptureSource, IncrementalScansOptions, IndexedSnapshot } from './incremental-scans.ts'
 export type { LeaderView, RegionLeaders } from './region-leaders.ts'
 export {
   type ResolvedRegion,

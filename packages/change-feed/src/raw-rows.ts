@@ -1,7 +1,7 @@
 import { keyModeOf } from '@stratakv/api-v2'
 import { type ApiVersion, assert, type Modify, type StoredVersion } from '@stratakv/core'
 import { type ChangeRow, noBytes } from './change-row.ts'
-import { RowMemory } from './row-memory.ts'
+import { RowArena } from './row-arena.ts'
 
 /**
  * The versions of raw keys that one write of a region adds. The rows share no memory with `changes`. A range delete
@@ -11,11 +11,11 @@ import { RowMemory } from './row-memory.ts'
 export function rawRows(changes: readonly Modify[], apiVersion: ApiVersion): ChangeRow[] {
   const { rawVersions } = apiVersion
   const rows: ChangeRow[] = []
-  const memory = RowMemory.for(changes)
+  const arena = RowArena.for(changes)
   for (const change of changes) {
     if (change.type !== 'put' || change.cf !== 'default' || keyModeOf(change.key) !== 'raw') continue
     assert(rawVersions !== undefined, 'raw keys of this API version have no history')
-    rows.push(rawRow(rawVersions.splitVersionKey(change.key), change.value, apiVersion, memory))
+    rows.push(rawRow(rawVersions.splitVersionKey(change.key), change.value, apiVersion, arena))
   }
   return rows
 }
@@ -28,7 +28,7 @@ export function rawRow(
   { key, timestamp }: StoredVersion,
   storedValue: Uint8Array,
   apiVersion: ApiVersion,
-  memory: RowMemory,
+  arena: RowArena,
 ): ChangeRow {
   // At time 0 nothing has expired, so only a deletion has no value.
   const written = apiVersion.decodeRawValue(storedValue, 0)
@@ -38,7 +38,7 @@ export function rawRow(
     key: apiVersion.decodeRawKey(key),
     startTs: timestamp,
     commitTs: timestamp,
-    value: memory.copy(written?.value ?? noBytes),
+    value: arena.copy(written?.value ?? noBytes),
     expiresAtUnixSeconds: written?.expiresAtUnixSeconds ?? 0,
     oldValueTs: undefined,
     oldValue: undefined,

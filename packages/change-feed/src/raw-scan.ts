@@ -2,20 +2,20 @@ import {
   type ApiVersion,
   assert,
   type EngineIterator,
+  type KeyRange,
   type KvSnapshot,
   type MaybePromise,
-  type RequestRange,
   type Timestamp,
 } from '@stratakv/core'
 import { runSteps, type Steps, wait } from '@stratakv/mvcc'
 import { type ChangeRow, rowBytes } from './change-row.ts'
-import { type ChangeScan, leaveKey, maxPageBytes, maxPageRecords } from './change-scan.ts'
+import { type ChangeScan, maxPageBytes, maxPageRecords, skipVersions } from './change-scan.ts'
 import { rawRow } from './raw-rows.ts'
-import { RowMemory } from './row-memory.ts'
+import { RowArena } from './row-arena.ts'
 
 export interface RawScanOptions {
   /** The keys to scan, encoded. All of them are raw keys. */
-  readonly range: RequestRange
+  readonly range: KeyRange
   /** Only versions above this timestamp are returned. */
   readonly checkpoint: Timestamp
   readonly apiVersion: ApiVersion
@@ -56,15 +56,15 @@ export class RawScan implements ChangeScan {
     const { rawVersions } = apiVersion
     assert(rawVersions !== undefined, 'raw keys of this API version have no history')
     const rows: ChangeRow[] = []
-    const memory = new RowMemory(maxPageBytes)
+    const arena = new RowArena(maxPageBytes)
     let pageBytes = 0
     for (let count = 0; count < maxPageRecords && pageBytes < maxPageBytes && cursor.valid; count++) {
       const version = rawVersions.splitVersionKey(cursor.key)
       if (version.timestamp <= checkpoint) {
-        yield* leaveKey(cursor, version.key)
+        yield* skipVersions(cursor, version.key)
         continue
       }
-      const row = rawRow(version, cursor.value, apiVersion, memory)
+      const row = rawRow(version, cursor.value, apiVersion, arena)
       rows.push(row)
       pageBytes += rowBytes(row)
       yield* wait(cursor.next())

@@ -10,7 +10,7 @@ export interface LeaderView {
    * True if no other store can lead the region, because the local leader has a lease or is the only voter. Otherwise
    * another leader may have been elected without this store knowing.
    */
-  readonly isSure: boolean
+  readonly isLeadershipCertain: boolean
 }
 
 /** What the resolver needs from the component that runs a store's regions. */

@@ -28,10 +28,10 @@ export class RegionLocks {
   readonly #startTs = new Map<string, Timestamp>()
   /** Keys written since the scan started, for which the scan's result is stale. `undefined` when no scan is running. */
   #writtenSince: Set<string> | undefined = new Set()
-  #takenBytes = 0
+  #reservedBytes = 0
   /** Cached minimum; `undefined` if it must be recomputed. */
-  #lowest: Timestamp | undefined
-  #isForgotten = false
+  #minStartTs: Timestamp | undefined
+  #isInvalidated = false
   #isClosed = false
 
   /** @param quota limits the locks of all regions together */
@@ -40,8 +40,8 @@ export class RegionLocks {
   }
 
   /** True when the locks did not fit into the quota, or could not be read. The region has to be scanned again later. */
-  get isForgotten(): boolean {
-    return this.#isForgotten
+  get isInvalidated(): boolean {
+    return this.#isInvalidated
   }
 
   get isComplete(): boolean {
@@ -57,29 +57,29 @@ export class RegionLocks {
   }
 
   /** The lowest start timestamp of a lock; `undefined` when there is no lock. */
-  get lowest(): Timestamp | undefined {
+  get minStartTs(): Timestamp | undefined {
     if (this.#startTs.size === 0) return undefined
-    if (this.#lowest === undefined) {
+    if (this.#minStartTs === undefined) {
       for (const startTs of this.#startTs.values()) {
-        if (this.#lowest === undefined || startTs < this.#lowest) this.#lowest = startTs
+        if (this.#minStartTs === undefined || startTs < this.#minStartTs) this.#minStartTs = startTs
       }
     }
-    return this.#lowest
+    return this.#minStartTs
   }
 
   /** Returns false when the changes delete a range of locks. The region has to be scanned again then. */
-  wrote(changes: readonly Modify[]): boolean {
+  onWrite(changes: readonly Modify[]): boolean {
     for (const change of changes) {
       if (change.cf !== 'lock' || this.#isClosed) continue
       if (change.type === 'delete-range') return false
-      const name = nameOf(change.key)
-      if (this.#writtenSince !== undefined && !this.#writtenSince.has(name)) {
-        if (!this.#take(name)) continue
-        this.#writtenSince.add(name)
+      const mapKey = toMapKey(change.key)
+      if (this.#writtenSince !== undefined && !this.#writtenSince.has(mapKey)) {
+        if (!this.#reserve(mapKey)) continue
+        this.#writtenSince.add(mapKey)
       }
       const startTs = change.type === 'put' ? changeStartTs(change.value) : undefined
-      if (startTs === undefined) this.#remove(name)
-      else this.#add(name, startTs)
+      if (startTs === undefined) this.#remove(mapKey)
+      else this.#add(mapKey, startTs)
     }
     return true
   }
@@ -88,26 +88,26 @@ export class RegionLocks {
    * Adds a lock found by the scan. Returns false if the scan is no longer needed: the quota is exceeded, or the tracker
    * is closed.
    */
-  scanned(key: Uint8Array, startTs: Timestamp): boolean {
-    const name = nameOf(key)
-    if (!this.#isClosed && !this.#writtenSince?.has(name)) this.#add(name, startTs)
+  addScanned(key: Uint8Array, startTs: Timestamp): boolean {
+    const mapKey = toMapKey(key)
+    if (!this.#isClosed && !this.#writtenSince?.has(mapKey)) this.#add(mapKey, startTs)
     return !this.#isClosed
   }
 
-  scanEnded(): void {
-    for (const name of this.#writtenSince ?? []) this.#giveBack(name)
+  finishScan(): void {
+    for (const mapKey of this.#writtenSince ?? []) this.#release(mapKey)
     this.#writtenSince = undefined
   }
 
   /** Drops the locks outside the region's range. Must be called after a split. */
   keepWithin({ startKey, endKey }: Region): void {
-    const start = nameOf(startKey)
-    const end = nameOf(endKey)
-    for (const name of this.#startTs.keys()) if (name < start || (end !== '' && name >= end)) this.#remove(name)
+    const start = toMapKey(startKey)
+    const end = toMapKey(endKey)
+    for (const mapKey of this.#startTs.keys()) if (mapKey < start || (end !== '' && mapKey >= end)) this.#remove(mapKey)
   }
 
-  forget(): void {
-    this.#isForgotten = true
+  invalidate(): void {
+    this.#isInvalidated = true
     this.close()
   }
 
@@ -116,44 +116,45 @@ export class RegionLocks {
     this.#isClosed = true
     this.#startTs.clear()
     this.#writtenSince = undefined
-    this.#quota.giveBack(this.#takenBytes)
-    this.#takenBytes = 0
+    this.#quota.release(this.#reservedBytes)
+    this.#reservedBytes = 0
   }
 
-  #add(name: string, startTs: Timestamp): void {
-    const before = this.#startTs.get(name)
-    if (before === undefined && !this.#take(name)) return
-    this.#startTs.set(name, startTs)
-    if (before !== undefined && before === this.#lowest) this.#lowest = undefined
-    if (this.#startTs.size === 1 || (this.#lowest !== undefined && startTs < this.#lowest)) this.#lowest = startTs
+  #add(mapKey: string, startTs: Timestamp): void {
+    const before = this.#startTs.get(mapKey)
+    if (before === undefined && !this.#reserve(mapKey)) return
+    this.#startTs.set(mapKey, startTs)
+    if (before !== undefined && before === this.#minStartTs) this.#minStartTs = undefined
+    if (this.#startTs.size === 1 || (this.#minStartTs !== undefined && startTs < this.#minStartTs))
+      this.#minStartTs = startTs
   }
 
-  #remove(name: string): void {
-    const startTs = this.#startTs.get(name)
+  #remove(mapKey: string): void {
+    const startTs = this.#startTs.get(mapKey)
     if (startTs === undefined) return
-    this.#startTs.delete(name)
-    this.#giveBack(name)
-    if (startTs === this.#lowest) this.#lowest = undefined
+    this.#startTs.delete(mapKey)
+    this.#release(mapKey)
+    if (startTs === this.#minStartTs) this.#minStartTs = undefined
   }
 
-  #take(name: string): boolean {
-    const bytes = name.length + entryBytes
-    if (this.#quota.tryTake(bytes)) {
-      this.#takenBytes += bytes
+  #reserve(mapKey: string): boolean {
+    const bytes = mapKey.length + entryBytes
+    if (this.#quota.tryAcquire(bytes)) {
+      this.#reservedBytes += bytes
       return true
     }
-    this.forget()
+    this.invalidate()
     return false
   }
 
-  #giveBack(name: string): void {
-    const bytes = name.length + entryBytes
-    this.#takenBytes -= bytes
-    this.#quota.giveBack(bytes)
+  #release(mapKey: string): void {
+    const bytes = mapKey.length + entryBytes
+    this.#reservedBytes -= bytes
+    this.#quota.release(bytes)
   }
 }
 
 /** One character per byte, so the strings sort like the keys. */
-function nameOf(key: Uint8Array): string {
+function toMapKey(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1')
 }

@@ -52,7 +52,7 @@ export interface ResolvedRegion {
   readonly appliedIndex: LogIndex
 }
 
-interface LedRegion {
+interface LeaderRegion {
   region: Region
   readonly term: Term
   locks: RegionLocks
@@ -62,14 +62,14 @@ interface LedRegion {
 
 /** A region whose timestamp is about to advance. */
 interface Candidate {
-  readonly led: LedRegion
+  readonly tracked: LeaderRegion
   readonly version: number
   /** No write that chooses its own timestamp and was in flight when `advance` started commits at or below this. */
   readonly bound: Timestamp
 }
 
 /** A scan yields to the event loop after this many locks. */
-const scanPauseCount = 1024
+const locksPerYield = 1024
 
 const resolvedTimestampsDepsCheck = is.object<ResolvedTimestampsDeps>({
   clock: is.clock,
@@ -95,11 +95,11 @@ const resolvedTimestampsOptionsCheck = is.object<ResolvedTimestampsOptions>({ ma
 export class ResolvedTimestamps implements RegionObserver {
   readonly #deps: ResolvedTimestampsDeps
   readonly #quota: ByteQuota
-  readonly #led = new Map<RegionId, LedRegion>()
+  readonly #tracked = new Map<RegionId, LeaderRegion>()
   /** The safe timestamps of all local replicas. A follower receives them from its leader. */
   readonly safe = new SafeTimestamps()
   readonly #listeners = new Set<(regions: readonly ResolvedRegion[]) => void>()
-  readonly #toScan = new Set<LedRegion>()
+  readonly #toScan = new Set<LeaderRegion>()
   #scanning: Promise<void> | undefined
   #isClosed = false
 
@@ -123,7 +123,7 @@ export class ResolvedTimestamps implements RegionObserver {
 
   /** The current state of each region that this store leads, to be sent to its followers. */
   *states(): Generator<ResolvedRegion> {
-    for (const { latest } of this.#led.values()) if (latest !== undefined) yield latest
+    for (const { latest } of this.#tracked.values()) if (latest !== undefined) yield latest
   }
 
   /**
@@ -134,15 +134,15 @@ export class ResolvedTimestamps implements RegionObserver {
     readonly region: Region
     readonly startTimestamps: ReadonlySet<Timestamp> | undefined
   }> {
-    for (const { region, locks } of this.#led.values()) {
+    for (const { region, locks } of this.#tracked.values()) {
       if (!locks.isComplete) yield { region, startTimestamps: undefined }
       else if (locks.count > 0) yield { region, startTimestamps: locks.startTimestamps() }
     }
   }
 
   /** Number of regions that this store leads. */
-  get ledCount(): number {
-    return this.#led.size
+  get leaderCount(): number {
+    return this.#tracked.size
   }
 
   /** Memory used by the locks of all regions. */
@@ -156,14 +156,14 @@ export class ResolvedTimestamps implements RegionObserver {
    */
   of(regionId: RegionId): Timestamp | undefined {
     checkArgument('regionId', regionId, is.unsigned)
-    return this.#led.get(regionId)?.latest?.resolvedTs
+    return this.#tracked.get(regionId)?.latest?.resolvedTs
   }
 
   /**
    * Advances the timestamps of these regions, by default of all that this store leads. Calls may overlap. Resolves when
    * every region has been attempted. Rejects with PD's error if no timestamp can be fetched.
    */
-  async advance(regionIds: Iterable<RegionId> = this.#led.keys()): Promise<void> {
+  async advance(regionIds: Iterable<RegionId> = this.#tracked.keys()): Promise<void> {
     checkArgument('regionIds', regionIds, is.iterable)
     const { placementDriver, leaders, writes } = this.#deps
     const timestamp = await placementDriver.timestamps(1)
@@ -171,79 +171,79 @@ export class ResolvedTimestamps implements RegionObserver {
     const candidates: Candidate[] = []
     // This and the lookup of in-flight writes are one synchronous step. A write that starts later gets a higher
     // timestamp.
-    writes.raise(timestamp)
+    writes.updateMaxTs(timestamp)
     for (const id of regionIds) {
-      const led = this.#led.get(id)
-      if (led === undefined) continue
-      if (led.locks.isForgotten) this.#scan(led)
-      const lowest = writes.lowest(led.region)
+      const tracked = this.#tracked.get(id)
+      if (tracked === undefined) continue
+      if (tracked.locks.isInvalidated) this.#scan(tracked)
+      const lowest = writes.minLockTs(tracked.region)
       const bound = lowest === undefined || lowest > timestamp ? timestamp : lowest
-      candidates.push({ led, version: led.region.epoch.version, bound })
+      candidates.push({ tracked, version: tracked.region.epoch.version, bound })
     }
     await this.#scanning
     await leaders.awaitApplied()
-    const unsure: { readonly candidate: Candidate; readonly view: LeaderView }[] = []
+    const unconfirmed: { readonly candidate: Candidate; readonly view: LeaderView }[] = []
     const moved: ResolvedRegion[] = []
     for (const candidate of candidates) {
       const view = this.#viewOf(candidate)
       if (view === undefined) continue
-      if (view.isSure) this.#resolve(candidate, view, moved)
-      else unsure.push({ candidate, view })
+      if (view.isLeadershipCertain) this.#resolve(candidate, view, moved)
+      else unconfirmed.push({ candidate, view })
     }
-    this.#tell(moved)
-    if (unsure.length === 0) return
-    const confirmed = await leaders.confirm(unsure.map(({ view }) => view))
-    const movedLater: ResolvedRegion[] = []
-    for (const { candidate } of unsure) {
-      const view = confirmed.has(candidate.led.region.id) ? this.#viewOf(candidate) : undefined
-      if (view !== undefined) this.#resolve(candidate, view, movedLater)
+    this.#notify(moved)
+    if (unconfirmed.length === 0) return
+    const confirmed = await leaders.confirm(unconfirmed.map(({ view }) => view))
+    const advancedLater: ResolvedRegion[] = []
+    for (const { candidate } of unconfirmed) {
+      const view = confirmed.has(candidate.tracked.region.id) ? this.#viewOf(candidate) : undefined
+      if (view !== undefined) this.#resolve(candidate, view, advancedLater)
     }
-    this.#tell(movedLater)
+    this.#notify(advancedLater)
   }
 
-  onBeginLeading(region: Region, term: Term): void {
-    this.onEndLeading(region)
-    const led: LedRegion = { region, term, locks: new RegionLocks(this.#quota), latest: undefined }
-    this.#led.set(region.id, led)
-    this.#scan(led)
+  onBecomeLeader(region: Region, term: Term): void {
+    this.onLoseLeadership(region)
+    const tracked: LeaderRegion = { region, term, locks: new RegionLocks(this.#quota), latest: undefined }
+    this.#tracked.set(region.id, tracked)
+    this.#scan(tracked)
   }
 
-  onEndLeading({ id }: Region): void {
-    const led = this.#led.get(id)
-    if (led === undefined) return
-    this.#led.delete(id)
-    this.#toScan.delete(led)
-    led.locks.close()
+  onLoseLeadership({ id }: Region): void {
+    const tracked = this.#tracked.get(id)
+    if (tracked === undefined) return
+    this.#tracked.delete(id)
+    this.#toScan.delete(tracked)
+    tracked.locks.close()
   }
 
   onRegionChange(change: RegionChange): void {
     this.safe.onRegionChange(change)
     const { type, region } = change
-    const led = this.#led.get(region.id)
-    if (led === undefined) return
-    if (led.region.epoch.version !== region.epoch.version) led.latest = undefined
-    led.region = region
+    const tracked = this.#tracked.get(region.id)
+    if (tracked === undefined) return
+    if (tracked.region.epoch.version !== region.epoch.version) tracked.latest = undefined
+    tracked.region = region
     // A scan that runs during a split would still find locks on keys that the region no longer owns, and they would
     // never be removed.
-    if (type === 'split' && led.locks.isComplete) led.locks.keepWithin(region)
+    if (type === 'split' && tracked.locks.isComplete) tracked.locks.keepWithin(region)
     // After a merge: the source may have been led on another store, which alone knows its locks.
-    else if (type === 'split' || type === 'merge') this.#scan(led)
+    else if (type === 'split' || type === 'merge') this.#scan(tracked)
   }
 
   onWrite({ id }: Region, { changes }: AppliedWrite): void {
-    const led = this.#led.get(id)
-    if (led !== undefined && !led.locks.wrote(changes)) this.#scan(led)
+    const tracked = this.#tracked.get(id)
+    if (tracked !== undefined && !tracked.locks.onWrite(changes)) this.#scan(tracked)
   }
 
   /** Must be called when locks in `[start, end)` were deleted directly from the engine, bypassing the observers. */
   locksDestroyed(start: Uint8Array, end: Uint8Array): void {
     checkBytes('start', start)
     checkBytes('end', end)
-    for (const led of this.#led.values()) {
-      const { startKey, endKey } = led.region
-      const isBehind = end.length > 0 && compareBytes(end, startKey) <= 0
+    for (const tracked of this.#tracked.values()) {
+      const { startKey, endKey } = tracked.region
+      const isAfter = end.length > 0 && compareBytes(end, startKey) <= 0
       const isBefore = endKey.length > 0 && compareBytes(endKey, start) <= 0
-      if (!isBehind && !isBefore) this.#scan(led)
+      if (!isAfter && !isBefore) this.#scan(tracked)
     }
   }
 
@@ -256,52 +256,52 @@ export class ResolvedTimestamps implements RegionObserver {
   /**
    * The view of the region's leader, if the region is still as it was when `advance` started and its locks are known.
    */
-  #viewOf({ led, version }: Candidate): LeaderView | undefined {
-    const { region, term, locks } = led
-    if (this.#isClosed || this.#led.get(region.id) !== led || !locks.isComplete) return undefined
+  #viewOf({ tracked, version }: Candidate): LeaderView | undefined {
+    const { region, term, locks } = tracked
+    if (this.#isClosed || this.#tracked.get(region.id) !== tracked || !locks.isComplete) return undefined
     const view = this.#deps.leaders.view(region.id)
     return view?.term === term && view.region.epoch.version === version ? view : undefined
   }
 
-  #resolve({ led, bound }: Candidate, view: LeaderView, moved: ResolvedRegion[]): void {
+  #resolve({ tracked, bound }: Candidate, view: LeaderView, moved: ResolvedRegion[]): void {
     const { region, term, appliedIndex } = view
-    const { lowest } = led.locks
-    const resolvedTs = lowest === undefined || lowest > bound ? bound : lowest
+    const { minStartTs } = tracked.locks
+    const resolvedTs = minStartTs === undefined || minStartTs > bound ? bound : minStartTs
     // An older transaction may have locked a key since. The previous resolved timestamp still holds.
-    if (led.latest !== undefined && led.latest.resolvedTs >= resolvedTs) return
-    led.latest = { region, term, resolvedTs, appliedIndex }
-    this.safe.heard(region, { appliedIndex, safeTs: resolvedTs })
-    moved.push(led.latest)
+    if (tracked.latest !== undefined && tracked.latest.resolvedTs >= resolvedTs) return
+    tracked.latest = { region, term, resolvedTs, appliedIndex }
+    this.safe.update(region, { appliedIndex, safeTs: resolvedTs })
+    moved.push(tracked.latest)
   }
 
-  #tell(regions: readonly ResolvedRegion[]): void {
+  #notify(regions: readonly ResolvedRegion[]): void {
     if (regions.length > 0) for (const listener of this.#listeners) listener(regions)
   }
 
   /** Queues a scan of the region's locks. */
-  #scan(led: LedRegion): void {
+  #scan(tracked: LeaderRegion): void {
     if (this.#isClosed) return
-    led.locks.close()
-    led.locks = new RegionLocks(this.#quota)
-    this.#toScan.add(led)
+    tracked.locks.close()
+    tracked.locks = new RegionLocks(this.#quota)
+    this.#toScan.add(tracked)
     this.#scanning ??= this.#runScans()
   }
 
   async #runScans(): Promise<void> {
     // Do not scan synchronously within the store's callback.
     await Promise.resolve()
-    for (const led of this.#toScan) {
-      this.#toScan.delete(led)
-      const { locks } = led
+    for (const tracked of this.#toScan) {
+      this.#toScan.delete(tracked)
+      const { locks } = tracked
       try {
-        const snapshot = this.#deps.leaders.snapshot(led.region.id)
-        if (snapshot === undefined) locks.forget()
+        const snapshot = this.#deps.leaders.snapshot(tracked.region.id)
+        if (snapshot === undefined) locks.invalidate()
         else await this.#scanRegion(locks, snapshot)
       } catch (error) {
         // The region stops advancing until a later `advance` rescans it. When a store closes, its engine may close in
         // the middle of a scan.
-        locks.forget()
-        if (!this.#isClosed) this.#deps.onError(error as Error, led.region.id)
+        locks.invalidate()
+        if (!this.#isClosed) this.#deps.onError(error as Error, tracked.region.id)
       }
     }
     // Cleared synchronously after the queue was found empty, so that the next scan starts a new run.
@@ -314,12 +314,12 @@ export class ResolvedTimestamps implements RegionObserver {
       await cursor.seekToFirst()
       for (let count = 1; cursor.valid; count++) {
         const startTs = changeStartTs(cursor.value)
-        if (startTs !== undefined && !locks.scanned(cursor.key, startTs)) return
-        if (count % scanPauseCount === 0) await sleep(this.#deps.clock, 0)
+        if (startTs !== undefined && !locks.addScanned(cursor.key, startTs)) return
+        if (count % locksPerYield === 0) await sleep(this.#deps.clock, 0)
         const moved = cursor.next()
         if (isPromise(moved)) await moved
       }
-      locks.scanEnded()
+      locks.finishScan()
     } finally {
       cursor.close()
       snapshot.release()

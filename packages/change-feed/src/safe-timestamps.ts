@@ -46,10 +46,10 @@ export class SafeTimestamps implements RegionObserver {
    * Records a read state from the leader. `region` is the local region, and must have the version that the leader sent
    * with the state. A leader also calls this for its own regions.
    */
-  heard(region: Region, state: ReadState): void {
+  update(region: Region, state: ReadState): void {
     checkArgument('region', region, regionCheck)
     checkArgument('state', state, readStateCheck)
-    const progress = this.#of(region)
+    const progress = this.#progressOf(region)
     const { waiting } = progress
     const newest = waiting.at(-1)
     if (state.safeTs <= progress.safeTs || (newest !== undefined && newest.safeTs >= state.safeTs)) return
@@ -67,9 +67,9 @@ export class SafeTimestamps implements RegionObserver {
     if (progress === undefined) return 0n
     const { waiting } = progress
     if (waiting.length > 0 && waiting[0]!.appliedIndex <= appliedIndex) {
-      const held = waiting.findLast((state) => state.appliedIndex <= appliedIndex)!
-      progress.safeTs = held.safeTs
-      progress.waiting = waiting.filter(({ safeTs }) => safeTs > held.safeTs)
+      const reached = waiting.findLast((state) => state.appliedIndex <= appliedIndex)!
+      progress.safeTs = reached.safeTs
+      progress.waiting = waiting.filter(({ safeTs }) => safeTs > reached.safeTs)
     }
     return progress.safeTs
   }
@@ -82,26 +82,26 @@ export class SafeTimestamps implements RegionObserver {
       this.#regions.delete(change.source.id)
       if (progress === undefined) return
       // The safe timestamp of the source may be lower, and its keys belong to this region now.
-      const sourceTs = settled(source)
-      let safeTs = settled(progress)
+      const sourceTs = finalSafeTs(source)
+      let safeTs = finalSafeTs(progress)
       if (sourceTs < safeTs) safeTs = sourceTs
       this.#set(region, safeTs)
       return
     }
     if (progress === undefined || progress.version === region.epoch.version) return
     // A snapshot can contain merges that this store has not applied.
-    const safeTs = type === 'snapshot' ? 0n : settled(progress)
+    const safeTs = type === 'snapshot' ? 0n : finalSafeTs(progress)
     this.#set(region, safeTs)
     if (type === 'split') for (const created of change.created) this.#set(created, safeTs)
   }
 
   /** Forgets the regions that have left this store. */
-  keepOnly(isHere: (id: RegionId) => boolean): void {
-    checkArgument('isLocal', isHere, is.function)
-    for (const id of this.#regions.keys()) if (!isHere(id)) this.#regions.delete(id)
+  keepOnly(canReadLocally: (id: RegionId) => boolean): void {
+    checkArgument('canReadLocally', canReadLocally, is.function)
+    for (const id of this.#regions.keys()) if (!canReadLocally(id)) this.#regions.delete(id)
   }
 
-  #of(region: Region): Progress {
+  #progressOf(region: Region): Progress {
     const known = this.#regions.get(region.id)
     return known?.version === region.epoch.version ? known : this.#set(region, 0n)
   }
@@ -117,6 +117,6 @@ export class SafeTimestamps implements RegionObserver {
  * The safe timestamp when the region's version changes. The leader published all states of the old version before it
  * applied that change, so their entries precede it and are applied locally.
  */
-function settled(progress: Progress | undefined): Timestamp {
+function finalSafeTs(progress: Progress | undefined): Timestamp {
   return progress?.waiting.at(-1)?.safeTs ?? progress?.safeTs ?? 0n
 }

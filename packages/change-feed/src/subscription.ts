@@ -3,21 +3,21 @@ import {
   assert,
   checkArgument,
   is,
+  type KeyRange,
   keyInRange,
+  keyRangeCheck,
   type LogIndex,
   type RegionEpoch,
-  type RequestRange,
   regionEpochCheck,
-  requestRangeCheck,
   type StrataError,
   type Timestamp,
 } from '@stratakv/core'
-import type { SubscriptionName } from './change-event.ts'
+import type { SubscriptionId } from './change-event.ts'
 import { type ChangeQueue, changeQueueCheck } from './change-queue.ts'
 import { type ChangeRow, rowBytes } from './change-row.ts'
 import { CongestedError } from './errors.ts'
 
-export interface SubscriptionRequest extends SubscriptionName {
+export interface SubscriptionRequest extends SubscriptionId {
   /** The region as the subscriber knows it. Only the version matters. */
   readonly epoch: RegionEpoch
   /** The subscription covers changes committed after this timestamp. */
@@ -25,11 +25,11 @@ export interface SubscriptionRequest extends SubscriptionName {
   /** The kind of keys to capture. With API V1, `transactional` means all transactional keys. */
   readonly mode: KeyMode | 'transactional'
   /** The part of the region to capture, as unencoded user keys. An empty end is unbounded. */
-  readonly range: RequestRange
-  readonly wantsOldValues: boolean
+  readonly range: KeyRange
+  readonly includeOldValues: boolean
 }
 
-interface HeldRows {
+interface BufferedRows {
   readonly type: 'rows'
   readonly index: LogIndex
   readonly rows: readonly ChangeRow[]
@@ -37,7 +37,7 @@ interface HeldRows {
 }
 
 /** Rows or a resolved timestamp that must wait for earlier events. */
-type Held = HeldRows | { readonly type: 'resolved'; readonly timestamp: Timestamp }
+type Buffered = BufferedRows | { readonly type: 'resolved'; readonly timestamp: Timestamp }
 
 export interface SubscriptionDeps {
   readonly queue: ChangeQueue
@@ -51,8 +51,8 @@ export const subscriptionRequestCheck = is.object<SubscriptionRequest>({
   epoch: regionEpochCheck,
   checkpoint: is.bigint,
   mode: is.oneOf('raw', 'txn', 'tidb', 'transactional'),
-  range: requestRangeCheck,
-  wantsOldValues: is.boolean,
+  range: keyRangeCheck,
+  includeOldValues: is.boolean,
   regionId: is.unsigned,
   requestId: is.anyNumber,
 })
@@ -75,7 +75,7 @@ export class Subscription {
   readonly request: SubscriptionRequest
   readonly #deps: SubscriptionDeps
   readonly #queue: ChangeQueue
-  #held: Held[] = []
+  #buffered: Buffered[] = []
   /** Position of the scan's snapshot in the region's log. `undefined` until it is taken. */
   #scannedIndex: LogIndex | undefined
   #isInitialized = false
@@ -104,18 +104,18 @@ export class Subscription {
    * Handles a write to the region. `all` may include rows outside the subscription. Returns true if the subscriber
    * receives a row other than a prewrite.
    */
-  wrote(index: LogIndex, all: readonly ChangeRow[]): boolean {
+  onWrite(index: LogIndex, all: readonly ChangeRow[]): boolean {
     if (this.#isEnded || (this.#scannedIndex !== undefined && index <= this.#scannedIndex)) return false
-    const rows = this.#wanted(all)
+    const rows = this.#filter(all)
     if (rows.length === 0) return false
     const sizeBytes = sizeOf(rows)
-    if (!this.#queue.tryTake(sizeBytes)) {
+    if (!this.#queue.tryReserve(sizeBytes)) {
       this.#queue.drop(this.request)
       this.end(new CongestedError(this.request.regionId))
       return false
     }
-    this.#held.push({ type: 'rows', index, rows, sizeBytes })
-    this.#passOn()
+    this.#buffered.push({ type: 'rows', index, rows, sizeBytes })
+    this.#flush()
     return rows.some(({ stage }) => stage !== 'prewrite')
   }
 
@@ -124,39 +124,40 @@ export class Subscription {
     if (this.#isEnded || !this.#isInitialized || timestamp <= this.#resolved) return
     this.#resolved = timestamp
     // Only the last timestamp counts.
-    if (this.#held.at(-1)?.type === 'resolved') this.#held.pop()
-    this.#held.push({ type: 'resolved', timestamp })
-    this.#passOn()
+    if (this.#buffered.at(-1)?.type === 'resolved') this.#buffered.pop()
+    this.#buffered.push({ type: 'resolved', timestamp })
+    this.#flush()
   }
 
   /** Records the scan's snapshot, which contains all writes up to `index` and no later ones. */
-  scanBegins(index: LogIndex): void {
+  onScanStart(index: LogIndex): void {
     assert(this.#scannedIndex === undefined, 'a subscription scans its region once')
     this.#scannedIndex = index
-    const isLater = (held: Held) => held.type === 'resolved' || held.index > index
-    for (const held of this.#held) if (!isLater(held) && held.type === 'rows') this.#queue.giveBack(held.sizeBytes)
-    this.#held = this.#held.filter(isLater)
+    const isLater = (buffered: Buffered) => buffered.type === 'resolved' || buffered.index > index
+    for (const buffered of this.#buffered)
+      if (!isLater(buffered) && buffered.type === 'rows') this.#queue.unreserve(buffered.sizeBytes)
+    this.#buffered = this.#buffered.filter(isLater)
   }
 
   /** Emits rows from the incremental scan. */
-  scanned(all: readonly ChangeRow[]): void {
-    const rows = this.#wanted(all)
+  onScanRows(all: readonly ChangeRow[]): void {
+    const rows = this.#filter(all)
     if (this.#isEnded || rows.length === 0) return
     const sizeBytes = sizeOf(rows)
-    this.#queue.take(sizeBytes)
-    this.#queue.push({ type: 'rows', of: this.request, index: 0, rows, sizeBytes })
+    this.#queue.reserve(sizeBytes)
+    this.#queue.push({ type: 'rows', subscription: this.request, index: 0, rows, sizeBytes })
   }
 
   /** Resolves when the scan may continue. Returns `undefined` if it need not wait. */
-  roomForScan(): Promise<void> | undefined {
-    return this.#queue.roomForScan()
+  waitForCapacity(): Promise<void> | undefined {
+    return this.#queue.waitForCapacity()
   }
 
-  scanEnds(): void {
+  onScanEnd(): void {
     if (this.#isEnded) return
     this.#isInitialized = true
-    this.#queue.push({ type: 'initialized', of: this.request })
-    this.#passOn()
+    this.#queue.push({ type: 'initialized', subscription: this.request })
+    this.#flush()
   }
 
   /**
@@ -166,14 +167,14 @@ export class Subscription {
   end(error?: StrataError): void {
     if (this.#isEnded) return
     this.#isEnded = true
-    for (const held of this.#held) if (held.type === 'rows') this.#queue.giveBack(held.sizeBytes)
-    this.#held = []
+    for (const buffered of this.#buffered) if (buffered.type === 'rows') this.#queue.unreserve(buffered.sizeBytes)
+    this.#buffered = []
     if (error === undefined) this.#queue.drop(this.request)
-    else this.#queue.push({ type: 'ended', of: this.request, error })
+    else this.#queue.push({ type: 'ended', subscription: this.request, error })
     this.#deps.onEnd()
   }
 
-  #wanted(rows: readonly ChangeRow[]): readonly ChangeRow[] {
+  #filter(rows: readonly ChangeRow[]): readonly ChangeRow[] {
     const { mode, range } = this.request
     return rows.filter(
       ({ key }) => (mode === 'transactional' || keyModeOf(key) === mode) && keyInRange(key, range.start, range.end),
@@ -181,37 +182,37 @@ export class Subscription {
   }
 
   /** Moves the buffered events to the queue, in order. */
-  #passOn(): void {
-    while (this.#isInitialized && !this.#isReading && this.#held.length > 0) {
-      if (this.#held[0]!.type === 'rows' && this.request.wantsOldValues) void this.#passOnWithOldValues()
-      else this.#passOnNext()
+  #flush(): void {
+    while (this.#isInitialized && !this.#isReading && this.#buffered.length > 0) {
+      if (this.#buffered[0]!.type === 'rows' && this.request.includeOldValues) void this.#flushWithOldValues()
+      else this.#flushNext()
     }
   }
 
-  #passOnNext(): void {
-    const next = this.#held.shift()!
+  #flushNext(): void {
+    const next = this.#buffered.shift()!
     if (next.type === 'resolved') this.#queue.resolve(this.request, next.timestamp)
-    else this.#queue.push({ ...next, of: this.request })
+    else this.#queue.push({ ...next, subscription: this.request })
   }
 
   /** Later events wait until the old values of these rows have been read. */
-  async #passOnWithOldValues(): Promise<void> {
-    const first = this.#held[0] as HeldRows
+  async #flushWithOldValues(): Promise<void> {
+    const first = this.#buffered[0] as BufferedRows
     this.#isReading = true
     try {
       const rows = await this.#deps.readOldValues(first.rows)
       if (this.#isEnded) return
       const sizeBytes = sizeOf(rows)
-      this.#queue.take(sizeBytes - first.sizeBytes)
-      this.#held[0] = { ...first, rows, sizeBytes }
-      this.#passOnNext()
+      this.#queue.reserve(sizeBytes - first.sizeBytes)
+      this.#buffered[0] = { ...first, rows, sizeBytes }
+      this.#flushNext()
     } catch (error) {
       this.end(error as StrataError)
       return
     } finally {
       this.#isReading = false
     }
-    this.#passOn()
+    this.#flush()
   }
 }
 

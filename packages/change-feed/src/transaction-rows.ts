@@ -12,7 +12,7 @@ import {
   type Write,
 } from '@stratakv/mvcc'
 import { type ChangeRow, noBytes } from './change-row.ts'
-import { RowMemory } from './row-memory.ts'
+import { RowArena } from './row-arena.ts'
 
 type Put = Extract<Modify, { type: 'put' }>
 
@@ -27,12 +27,12 @@ type Put = Extract<Modify, { type: 'put' }>
 export function transactionRows(changes: readonly Modify[]): ChangeRow[] {
   const rows: ChangeRow[] = []
   const values = new LongValues(changes)
-  const memory = RowMemory.for(changes)
+  const arena = RowArena.for(changes)
   for (const [at, change] of changes.entries()) {
     if (change.type !== 'put') continue
     let row: ChangeRow | undefined
-    if (change.cf === 'lock') row = writtenLock(change, values, memory)
-    else if (change.cf === 'write') row = writtenRecord(change, values, memory, endsPrewrite(changes, at))
+    if (change.cf === 'lock') row = writtenLock(change, values, arena)
+    else if (change.cf === 'write') row = writtenRecord(change, values, arena, endsPrewrite(changes, at))
     if (row !== undefined) rows.push(row)
   }
   return rows
@@ -43,7 +43,7 @@ export function lockRow(
   key: Uint8Array,
   lock: Lock,
   value: Uint8Array | undefined,
-  memory: RowMemory,
+  arena: RowArena,
 ): ChangeRow | undefined {
   const { kind, startTs, forUpdateTs } = lock
   if (kind !== 'put' && kind !== 'delete') return undefined
@@ -53,7 +53,7 @@ export function lockRow(
     key: decodeKey(key),
     startTs,
     commitTs: 0n,
-    value: memory.copy(lock.shortValue ?? value ?? noBytes),
+    value: arena.copy(lock.shortValue ?? value ?? noBytes),
     expiresAtUnixSeconds: 0,
     // A pessimistic transaction may change what was committed after its start, but before it locked the key.
     oldValueTs: isPessimisticTxn(lock) ? forUpdateTs : startTs,
@@ -66,23 +66,23 @@ export function committedRow(
   key: Uint8Array,
   { commitTs, write }: VersionedWrite,
   value: Uint8Array | undefined,
-  memory: RowMemory,
+  arena: RowArena,
 ): ChangeRow | undefined {
-  const row = recordRow(key, commitTs, write, value, memory)
+  const row = recordRow(key, commitTs, write, value, arena)
   return row && { ...row, stage: 'committed', oldValueTs: commitTs - 1n }
 }
 
-function writtenLock({ key, value }: Put, values: LongValues, memory: RowMemory): ChangeRow | undefined {
+function writtenLock({ key, value }: Put, values: LongValues, arena: RowArena): ChangeRow | undefined {
   const lock = decodeLock(value)
-  if (lock.kind !== 'put' || lock.shortValue !== undefined) return lockRow(key, lock, undefined, memory)
+  if (lock.kind !== 'put' || lock.shortValue !== undefined) return lockRow(key, lock, undefined, arena)
   const long = values.find(key, lock.startTs)
-  return long && lockRow(key, lock, long, memory)
+  return long && lockRow(key, lock, long, arena)
 }
 
 function writtenRecord(
   { key: stored, value }: Put,
   values: LongValues,
-  memory: RowMemory,
+  arena: RowArena,
   isSecondPhase: boolean,
 ): ChangeRow | undefined {
   const key = keyOf(stored)
@@ -91,9 +91,9 @@ function writtenRecord(
   // An existing record was rewritten to also represent an overlapped rollback: see `Write.gcFence`.
   if (write.gcFence !== undefined) return rollbackRow(key, commitTs)
   if (write.kind === 'rollback') return rollbackRow(key, write.startTs)
-  if (isSecondPhase) return recordRow(key, commitTs, write, undefined, memory)
+  if (isSecondPhase) return recordRow(key, commitTs, write, undefined, arena)
   const isLong = write.kind === 'put' && write.shortValue === undefined
-  return committedRow(key, { commitTs, write }, isLong ? values.find(key, write.startTs) : undefined, memory)
+  return committedRow(key, { commitTs, write }, isLong ? values.find(key, write.startTs) : undefined, arena)
 }
 
 /**
@@ -111,7 +111,7 @@ function recordRow(
   commitTs: Timestamp,
   write: Write,
   value: Uint8Array | undefined,
-  memory: RowMemory,
+  arena: RowArena,
 ): ChangeRow | undefined {
   if (write.kind !== 'put' && write.kind !== 'delete') return undefined
   return {
@@ -120,7 +120,7 @@ function recordRow(
     key: decodeKey(key),
     startTs: write.startTs,
     commitTs,
-    value: memory.copy(write.shortValue ?? value ?? noBytes),
+    value: arena.copy(write.shortValue ?? value ?? noBytes),
     expiresAtUnixSeconds: 0,
     oldValueTs: undefined,
     oldValue: undefined,

@@ -1,23 +1,23 @@
 import {
   compareBytes,
   type EngineIterator,
+  type KeyRange,
   type KvSnapshot,
   type MaybePromise,
-  type RequestRange,
   type Timestamp,
 } from '@stratakv/core'
 import { decodeLock, decodeWrite, keyOf, MvccReader, runSteps, type Steps, tsOf, wait } from '@stratakv/mvcc'
 import { type ChangeRow, rowBytes } from './change-row.ts'
-import { type ChangeScan, leaveKey, maxPageBytes, maxPageRecords } from './change-scan.ts'
-import { RowMemory } from './row-memory.ts'
+import { type ChangeScan, maxPageBytes, maxPageRecords, skipVersions } from './change-scan.ts'
+import { RowArena } from './row-arena.ts'
 import { committedRow, lockRow } from './transaction-rows.ts'
 
 export interface TransactionScanOptions {
   /** The keys to scan, encoded. */
-  readonly range: RequestRange
+  readonly range: KeyRange
   /** Only versions committed after this timestamp are returned. */
   readonly checkpoint: Timestamp
-  readonly readsOldValues: boolean
+  readonly includeOldValues: boolean
 }
 
 /**
@@ -30,7 +30,7 @@ export class TransactionScan implements ChangeScan {
   readonly #locks: EngineIterator
   readonly #writes: EngineIterator
   /** For the rows of the current page. */
-  #memory = new RowMemory(maxPageBytes)
+  #arena = new RowArena(maxPageBytes)
   #isStarted = false
 
   constructor(snapshot: KvSnapshot, options: TransactionScanOptions) {
@@ -60,7 +60,7 @@ export class TransactionScan implements ChangeScan {
     }
     if (!locks.valid && !writes.valid) return undefined
     const rows: ChangeRow[] = []
-    this.#memory = new RowMemory(maxPageBytes)
+    this.#arena = new RowArena(maxPageBytes)
     let pageBytes = 0
     for (let count = 0; count < maxPageRecords && pageBytes < maxPageBytes; count++) {
       if (!locks.valid && !writes.valid) break
@@ -78,7 +78,7 @@ export class TransactionScan implements ChangeScan {
     const lock = decodeLock(this.#locks.value)
     const isLong = lock.kind === 'put' && lock.shortValue === undefined
     const value = isLong ? yield* wait(this.#reader.loadValue(key, lock)) : undefined
-    const row = yield* this.#completed(key, lockRow(key, lock, value, this.#memory))
+    const row = yield* this.#withOldValue(key, lockRow(key, lock, value, this.#arena))
     yield* wait(this.#locks.next())
     return row
   }
@@ -88,20 +88,20 @@ export class TransactionScan implements ChangeScan {
     const key = keyOf(cursor.key)
     const commitTs = tsOf(cursor.key)
     if (commitTs <= this.#options.checkpoint) {
-      yield* leaveKey(cursor, key)
+      yield* skipVersions(cursor, key)
       return undefined
     }
     const write = decodeWrite(cursor.value)
     const isLong = write.kind === 'put' && write.shortValue === undefined
     const value = isLong ? yield* wait(this.#reader.loadValue(key, write)) : undefined
-    const row = yield* this.#completed(key, committedRow(key, { commitTs, write }, value, this.#memory))
+    const row = yield* this.#withOldValue(key, committedRow(key, { commitTs, write }, value, this.#arena))
     yield* wait(cursor.next())
     return row
   }
 
-  *#completed(key: Uint8Array, row: ChangeRow | undefined): Steps<ChangeRow | undefined> {
+  *#withOldValue(key: Uint8Array, row: ChangeRow | undefined): Steps<ChangeRow | undefined> {
     if (row === undefined) return undefined
-    if (!this.#options.readsOldValues) return { ...row, oldValueTs: undefined }
+    if (!this.#options.includeOldValues) return { ...row, oldValueTs: undefined }
     return yield* oldValueSteps(this.#reader, key, row)
   }
 }

@@ -6,9 +6,9 @@ import { is, type Region, type Timestamp } from '@stratakv/core'
  */
 export interface WritesInFlight {
   /** Raises `max_ts`: from this call on, no write chooses a timestamp at or below `timestamp`. */
-  raise(timestamp: Timestamp): void
+  updateMaxTs(timestamp: Timestamp): void
   /** All in-flight writes to the region will commit above this timestamp. `undefined` if there are none. */
-  lowest(region: Region): Timestamp | undefined
+  minLockTs(region: Region): Timestamp | undefined
 }
 
 export const writesInFlightCheck = is.implementing('WritesInFlight', 'updateMaxTs', 'minLockTs')

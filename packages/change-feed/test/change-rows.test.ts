@@ -2,40 +2,40 @@ import { keyspaceKey, v2 } from '@stratakv/api-v2'
 import { createLock, encodeKey, MvccTxn } from '@stratakv/mvcc'
 import { settled } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { bytes, CapturedStore, shown, TestStream, wanted } from './support/captured-store.ts'
+import { bytes, CapturedStore, defaultRequest, formatEvent, TestStream } from './support/captured-store.ts'
 import { TestTransactions } from './support/transactions.ts'
 
 const long = 'v'.repeat(300)
 
 /** A store with a subscriber that has consumed all events so far. */
-async function subscribed(request: Partial<typeof wanted> = {}, options = {}) {
+async function subscribed(request: Partial<typeof defaultRequest> = {}, options = {}) {
   const store = new CapturedStore(options)
   const stream = new TestStream(store)
-  store.capture.subscribe({ ...wanted, ...request }, stream.queue)
+  store.capture.subscribe({ ...defaultRequest, ...request }, stream.queue)
   await settled()
-  expect(stream.read().flatMap(shown)).toEqual(['initialized'])
-  const told = async () => {
+  expect(stream.read().flatMap(formatEvent)).toEqual(['initialized'])
+  const events = async () => {
     await settled()
-    return stream.read().flatMap(shown)
+    return stream.read().flatMap(formatEvent)
   }
-  return { store, transactions: new TestTransactions(store.regions), told }
+  return { store, transactions: new TestTransactions(store.regions), events }
 }
 
 describe('a write of a transaction', () => {
   it('is emitted as a prewrite, and then as a commit', async () => {
-    const { transactions, told } = await subscribed()
+    const { transactions, events } = await subscribed()
     await transactions.prewrite(10n, [
       { kind: 'put', key: 'a', value: 'short' },
       { kind: 'put', key: 'b', value: long },
       { kind: 'delete', key: 'c' },
     ])
-    expect(await told()).toEqual([
+    expect(await events()).toEqual([
       'prewrite put a = short start 10',
       'prewrite put b = 300 bytes start 10',
       'prewrite delete c start 10',
     ])
     await transactions.commit(10n, 12n, ['a', 'b', 'c'])
-    expect(await told()).toEqual([
+    expect(await events()).toEqual([
       'commit put a = short start 10 commit 12',
       'commit put b start 10 commit 12',
       'commit delete c start 10 commit 12',
@@ -43,39 +43,39 @@ describe('a write of a transaction', () => {
   })
 
   it('that extends the TTL of a lock emits no prewrite without its long value', async () => {
-    const { store, transactions, told } = await subscribed()
+    const { store, transactions, events } = await subscribed()
     await transactions.prewrite(10n, [{ kind: 'put', key: 'a', value: long }])
     const txn = new MvccTxn(10n)
     txn.putLock(encodeKey(bytes('a')), createLock({ kind: 'put', primary: bytes('a'), startTs: 10n, ttlMs: 9000 }))
     await store.regions.write({ regionId: 1 }, txn.changes)
-    expect(await told()).toEqual(['prewrite put a = 300 bytes start 10'])
+    expect(await events()).toEqual(['prewrite put a = 300 bytes start 10'])
   })
 
   it('is emitted as a rollback', async () => {
-    const { transactions, told } = await subscribed()
+    const { transactions, events } = await subscribed()
     await transactions.prewrite(10n, [{ kind: 'put', key: 'a', value: 'x' }])
     await transactions.rollback(10n, ['a'])
-    expect(await told()).toEqual(['prewrite put a = x start 10', 'rollback a start 10'])
+    expect(await events()).toEqual(['prewrite put a = x start 10', 'rollback a start 10'])
   })
 
   it('that only locks a key is not emitted', async () => {
-    const { transactions, told } = await subscribed()
+    const { transactions, events } = await subscribed()
     await transactions.lock(10n, ['a'])
     await transactions.prewrite(10n, [{ kind: 'lock', key: 'b' }])
     await transactions.commit(10n, 11n, ['b'])
-    expect(await told()).toEqual([])
+    expect(await events()).toEqual([])
   })
 
   it('in one phase is self-contained, even after a pessimistic lock', async () => {
-    const { transactions, told } = await subscribed()
+    const { transactions, events } = await subscribed()
     await transactions.lock(10n, ['a', 'b', 'd'])
-    await transactions.commitAtOnce(10n, 12n, [
+    await transactions.commitOnePhase(10n, 12n, [
       { kind: 'put', key: 'a', value: 'x' },
       { kind: 'put', key: 'b', value: long },
       { kind: 'put', key: 'c', value: long },
       { kind: 'delete', key: 'd' },
     ])
-    expect(await told()).toEqual([
+    expect(await events()).toEqual([
       'committed put a = x start 10 commit 12',
       'committed put b = 300 bytes start 10 commit 12',
       'committed put c = 300 bytes start 10 commit 12',
@@ -84,12 +84,12 @@ describe('a write of a transaction', () => {
   })
 
   it('includes the old value if the subscriber requests it', async () => {
-    const { transactions, told } = await subscribed({ wantsOldValues: true })
-    await transactions.commitAtOnce(10n, 11n, [{ kind: 'put', key: 'a', value: 'first' }])
+    const { transactions, events } = await subscribed({ includeOldValues: true })
+    await transactions.commitOnePhase(10n, 11n, [{ kind: 'put', key: 'a', value: 'first' }])
     await transactions.prewrite(20n, [{ kind: 'put', key: 'a', value: 'second' }])
     await transactions.commit(20n, 21n, ['a'])
-    await transactions.commitAtOnce(30n, 31n, [{ kind: 'delete', key: 'a' }])
-    expect(await told()).toEqual([
+    await transactions.commitOnePhase(30n, 31n, [{ kind: 'delete', key: 'a' }])
+    expect(await events()).toEqual([
       'committed put a = first start 10 commit 11',
       'prewrite put a = second start 20 before first',
       'commit put a = second start 20 commit 21',
@@ -98,9 +98,9 @@ describe('a write of a transaction', () => {
   })
 
   it('that rewrites a record for a rollback is emitted as that rollback', async () => {
-    const { store, transactions, told } = await subscribed()
-    await transactions.commitAtOnce(10n, 20n, [{ kind: 'put', key: 'a', value: 'x' }])
-    await told()
+    const { store, transactions, events } = await subscribed()
+    await transactions.commitOnePhase(10n, 20n, [{ kind: 'put', key: 'a', value: 'x' }])
+    await events()
     const txn = new MvccTxn(20n)
     const write = {
       kind: 'put',
@@ -111,7 +111,7 @@ describe('a write of a transaction', () => {
     } as const
     txn.putWrite(encodeKey(bytes('a')), 20n, write)
     await store.regions.write({ regionId: 1 }, txn.changes)
-    expect(await told()).toEqual(['rollback a start 20'])
+    expect(await events()).toEqual(['rollback a start 20'])
   })
 })
 
@@ -122,7 +122,7 @@ describe('a raw write of API V2', () => {
     apiVersion.rawVersions!.versionKey(apiVersion.encodeRawKey(key), timestamp)
 
   it('is emitted as a version, with its expiry or as a deletion', async () => {
-    const { store, told } = await subscribed({ mode: 'raw' }, { apiVersion })
+    const { store, events } = await subscribed({ mode: 'raw' }, { apiVersion })
     const put = (key: Uint8Array, value: Uint8Array) =>
       store.regions.write({ regionId: 1 }, [{ type: 'put', cf: 'default', key, value }])
     await put(version(5n), apiVersion.encodeRawValue(bytes('v'), 0))
@@ -131,7 +131,7 @@ describe('a raw write of API V2', () => {
     // Transactional keys go to other subscribers.
     await put(version(8n, keyspaceKey('txn', 0, bytes('a'))), bytes('x'))
     const key = 'r\0\0\0a'
-    expect(await told()).toEqual([
+    expect(await events()).toEqual([
       `committed put ${key} = v start 5 commit 5`,
       `committed put ${key} = w start 6 commit 6 expires 99`,
       `committed delete ${key} start 7 commit 7`,

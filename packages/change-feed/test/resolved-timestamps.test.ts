@@ -2,7 +2,7 @@ import { ByteQuota, type Modify, type Timestamp } from '@stratakv/core'
 import { createLock, encodeKey, encodeLock, type LockKind } from '@stratakv/mvcc'
 import { describe, expect, it } from 'vitest'
 import { RegionLocks } from '../src/region-locks.ts'
-import { LedRegions } from './support/led-regions.ts'
+import { LeaderRegions } from './support/leader-regions.ts'
 
 const ascii = (text: string) => new TextEncoder().encode(text)
 
@@ -18,58 +18,58 @@ function unlock(name: string): Modify {
 describe('the lock tracker', () => {
   it('handles locks that are replaced or removed during and after its scan', () => {
     const locks = new RegionLocks(new ByteQuota(10_000))
-    locks.wrote([unlock('unknown'), unlock('a'), lock('b', 30n)])
-    for (const name of 'ab') locks.scanned(encodeKey(ascii(name)), 10n)
-    locks.scanEnded()
-    expect([locks.count, locks.lowest]).toEqual([1, 30n])
+    locks.onWrite([unlock('unknown'), unlock('a'), lock('b', 30n)])
+    for (const name of 'ab') locks.addScanned(encodeKey(ascii(name)), 10n)
+    locks.finishScan()
+    expect([locks.count, locks.minStartTs]).toEqual([1, 30n])
     for (const startTs of [40n, 20n]) {
-      locks.wrote([lock('b', startTs)])
-      expect([locks.count, locks.lowest]).toEqual([1, startTs])
+      locks.onWrite([lock('b', startTs)])
+      expect([locks.count, locks.minStartTs]).toEqual([1, startTs])
     }
   })
 
   it('charges scanned locks and writes during the scan to its quota', () => {
     const quota = new ByteQuota(300)
     const [scanned, written] = [new RegionLocks(quota), new RegionLocks(quota)]
-    for (const name of 'abcd') scanned.scanned(encodeKey(ascii(name)), 10n)
-    written.wrote([...'abcd'].map(unlock))
-    expect([scanned.isForgotten, written.isForgotten, quota.usedBytes]).toEqual([true, true, 0])
+    for (const name of 'abcd') scanned.addScanned(encodeKey(ascii(name)), 10n)
+    written.onWrite([...'abcd'].map(unlock))
+    expect([scanned.isInvalidated, written.isInvalidated, quota.usedBytes]).toEqual([true, true, 0])
   })
 })
 
 describe('resolved timestamps', () => {
   it("follow PD's timestamps while nothing is locked", async () => {
-    const { resolved, told } = new LedRegions()
+    const { resolved, published: events } = new LeaderRegions()
     await resolved.advance()
-    expect(told).toMatchObject([{ resolvedTs: 101n, term: 5 }])
+    expect(events).toMatchObject([{ resolvedTs: 101n, term: 5 }])
     expect(resolved.of(1)).toBe(101n)
     expect(resolved.safe.at(1, 0)).toBe(101n)
   })
 
   it('stop at the oldest transaction that has locked a key for a change', async () => {
-    const { resolved, regions, told } = new LedRegions()
+    const { resolved, regions, published: events } = new LeaderRegions()
     await regions.write({ regionId: 1 }, [lock('a', 50n), lock('b', 40n), lock('c', 30n, 'pessimistic')])
     await resolved.advance()
     await regions.write({ regionId: 1 }, [unlock('b')])
     await resolved.advance()
     await regions.write({ regionId: 1 }, [unlock('a')])
     await resolved.advance()
-    expect(told.map(({ resolvedTs }) => resolvedTs)).toEqual([40n, 50n, 103n])
+    expect(events.map(({ resolvedTs }) => resolvedTs)).toEqual([40n, 50n, 103n])
   })
 
   it('do not decrease for a transaction that began earlier and locks later', async () => {
-    const { resolved, regions, told } = new LedRegions()
+    const { resolved, regions, published: events } = new LeaderRegions()
     await resolved.advance()
     await regions.write({ regionId: 1 }, [lock('a', 50n)])
     await resolved.advance()
     expect(resolved.of(1)).toBe(101n)
     await regions.write({ regionId: 1 }, [unlock('a')])
     await resolved.advance()
-    expect(told.map(({ resolvedTs }) => resolvedTs)).toEqual([101n, 103n])
+    expect(events.map(({ resolvedTs }) => resolvedTs)).toEqual([101n, 103n])
   })
 
   it('account for locks left by a previous leader', async () => {
-    const { resolved, regions } = new LedRegions()
+    const { resolved, regions } = new LeaderRegions()
     await regions.loseLeadership(1)
     await regions.elsewhere.write({ regionId: 1 }, [lock('a', 50n)])
     expect(resolved.of(1)).toBeUndefined()
@@ -79,7 +79,7 @@ describe('resolved timestamps', () => {
   })
 
   it('do not wait for a lock that a split moved out of the region during the scan', async () => {
-    const { resolved, regions } = new LedRegions()
+    const { resolved, regions } = new LeaderRegions()
     await regions.write({ regionId: 1 }, [lock('a', 50n)])
     await regions.loseLeadership(1)
     await regions.winLeadership(1)
@@ -92,7 +92,7 @@ describe('resolved timestamps', () => {
   })
 
   it('fall back to the oldest lock of the source region after a merge', async () => {
-    const { resolved, regions } = new LedRegions()
+    const { resolved, regions } = new LeaderRegions()
     await regions.split(1, encodeKey(ascii('b')), { regionId: 3, peerIds: [4] })
     await regions.write({ regionId: 3 }, [lock('a', 50n)])
     await resolved.advance()
@@ -105,7 +105,7 @@ describe('resolved timestamps', () => {
   })
 
   it('do not wait for a lock that was deleted from the engine directly', async () => {
-    const { resolved, regions, engine } = new LedRegions()
+    const { resolved, regions, engine } = new LeaderRegions()
     await regions.write({ regionId: 1 }, [lock('a', 50n)])
     await resolved.advance()
     expect(resolved.of(1)).toBe(50n)
@@ -116,14 +116,14 @@ describe('resolved timestamps', () => {
   })
 
   it('stop advancing while the locks exceed the memory quota', async () => {
-    const { resolved, regions, told } = new LedRegions({ maxLockBytes: 300 })
+    const { resolved, regions, published: events } = new LeaderRegions({ maxLockBytes: 300 })
     const names = ['a', 'b', 'c', 'd']
     await regions.write(
       { regionId: 1 },
       names.map((name) => lock(name, 50n)),
     )
     await resolved.advance()
-    expect(told).toEqual([])
+    expect(events).toEqual([])
     expect([...resolved.lockedRegions()]).toMatchObject([{ region: { id: 1 }, startTimestamps: undefined }])
     await regions.write({ regionId: 1 }, names.map(unlock))
     await resolved.advance()

@@ -1,19 +1,19 @@
 import { v2 } from '@stratakv/api-v2'
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { createLock, encodeKey, MvccTxn } from '@stratakv/mvcc'
 import { forSeeds, settled } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { bytes, CapturedStore, shown, TestStream, wanted } from './support/captured-store.ts'
+import { bytes, CapturedStore, defaultRequest, formatEvent, TestStream } from './support/captured-store.ts'
 import { TestTransactions } from './support/transactions.ts'
 
 const put = (key: string, value: string) => ({ kind: 'put', key, value }) as const
 
 /** Subscribes, and returns the emitted events. */
-async function told(store: CapturedStore, request: Partial<typeof wanted> = {}) {
+async function collectEvents(store: CapturedStore, request: Partial<typeof defaultRequest> = {}) {
   const stream = new TestStream(store)
-  const subscription = store.capture.subscribe({ ...wanted, ...request }, stream.queue)
+  const subscription = store.capture.subscribe({ ...defaultRequest, ...request }, stream.queue)
   await settled()
-  const lines = stream.read().flatMap(shown)
+  const lines = stream.read().flatMap(formatEvent)
   return { lines, stream, subscription }
 }
 
@@ -21,11 +21,11 @@ describe('the incremental scan of a new subscription', () => {
   it('finds the current prewrites and all newer versions, newest first', async () => {
     const store = new CapturedStore()
     const transactions = new TestTransactions(store.regions)
-    await transactions.commitAtOnce(10n, 11n, [put('a', 'one'), put('b', 'one')])
-    await transactions.commitAtOnce(20n, 21n, [put('a', 'two'), put('c', 'x'.repeat(300))])
-    await transactions.commitAtOnce(30n, 31n, [{ kind: 'delete', key: 'a' }])
+    await transactions.commitOnePhase(10n, 11n, [put('a', 'one'), put('b', 'one')])
+    await transactions.commitOnePhase(20n, 21n, [put('a', 'two'), put('c', 'x'.repeat(300))])
+    await transactions.commitOnePhase(30n, 31n, [{ kind: 'delete', key: 'a' }])
     await transactions.prewrite(40n, [put('b', 'y'.repeat(400))])
-    expect((await told(store, { checkpoint: 11n, wantsOldValues: true })).lines).toEqual([
+    expect((await collectEvents(store, { checkpoint: 11n, includeOldValues: true })).lines).toEqual([
       'committed delete a start 30 commit 31 before two',
       'committed put a = two start 20 commit 21 before one',
       'prewrite put b = 400 bytes start 40 before one',
@@ -37,11 +37,11 @@ describe('the incremental scan of a new subscription', () => {
   it('stays within the requested range', async () => {
     const store = new CapturedStore()
     const transactions = new TestTransactions(store.regions)
-    await transactions.commitAtOnce(10n, 11n, [put('a', '1'), put('b', '2'), put('c', '3')])
-    const { lines, stream } = await told(store, { range: { start: bytes('b'), end: bytes('c') } })
+    await transactions.commitOnePhase(10n, 11n, [put('a', '1'), put('b', '2'), put('c', '3')])
+    const { lines, stream } = await collectEvents(store, { range: { start: bytes('b'), end: bytes('c') } })
     expect(lines).toEqual(['committed put b = 2 start 10 commit 11', 'initialized'])
-    await transactions.commitAtOnce(20n, 21n, [put('a', '1'), put('b', '2'), put('c', '3')])
-    expect(stream.read().flatMap(shown)).toEqual(['committed put b = 2 start 20 commit 21'])
+    await transactions.commitOnePhase(20n, 21n, [put('a', '1'), put('b', '2'), put('c', '3')])
+    expect(stream.read().flatMap(formatEvent)).toEqual(['committed put b = 2 start 20 commit 21'])
   })
 
   it('of raw keys finds all versions, including deletions', async () => {
@@ -58,7 +58,7 @@ describe('the incremental scan of a new subscription', () => {
     await write('r123c', 3n, apiVersion.encodeRawValue(bytes('old'), 0))
     await write('r123d', 22n, apiVersion.rawVersions!.tombstone)
     await write('x123e', 23n, bytes('of a transaction'))
-    expect((await told(store, { mode: 'raw', checkpoint: 10n })).lines).toEqual([
+    expect((await collectEvents(store, { mode: 'raw', checkpoint: 10n })).lines).toEqual([
       ...Array.from({ length: 10 }, (_, at) => `committed put r123a = ${20 - at} start ${20 - at} commit ${20 - at}`),
       'committed put r123b = gone start 21 commit 21 expires 1',
       'committed delete r123d start 22 commit 22',
@@ -69,20 +69,24 @@ describe('the incremental scan of a new subscription', () => {
   it('is rejected if the requested changes may have been garbage collected', async () => {
     const store = new CapturedStore()
     store.safePoint = 100n
-    const { stream } = await told(store, { checkpoint: 99n })
-    expect((await told(store, { checkpoint: 99n })).lines).toEqual(['ended: ChangesCollectedError'])
-    expect((await told(store, { checkpoint: 100n })).lines).toEqual(['initialized'])
+    const { stream } = await collectEvents(store, { checkpoint: 99n })
+    expect((await collectEvents(store, { checkpoint: 99n })).lines).toEqual(['ended: ChangesCollectedError'])
+    expect((await collectEvents(store, { checkpoint: 100n })).lines).toEqual(['initialized'])
     store.safePoint = new Error('unreachable')
-    expect((await told(store, { checkpoint: 100n })).lines).toEqual(['ended: ServerIsBusyError'])
+    expect((await collectEvents(store, { checkpoint: 100n })).lines).toEqual(['ended: ServerIsBusyError'])
     expect(stream.read()).toEqual([])
   })
 
   it('is rejected if too many scans are queued', async () => {
     const store = new CapturedStore({ maxScanCount: 2 })
     const stream = new TestStream(store)
-    for (const requestId of [1, 2, 3]) store.capture.subscribe({ ...wanted, requestId }, stream.queue)
+    for (const requestId of [1, 2, 3]) store.capture.subscribe({ ...defaultRequest, requestId }, stream.queue)
     await settled()
-    expect(stream.read().flatMap(shown).sort()).toEqual(['ended: ServerIsBusyError', 'initialized', 'initialized'])
+    expect(stream.read().flatMap(formatEvent).sort()).toEqual([
+      'ended: ServerIsBusyError',
+      'initialized',
+      'initialized',
+    ])
   })
 })
 
@@ -90,26 +94,28 @@ describe('a subscription', () => {
   it('ends with an error that indicates how to resume', async () => {
     const store = new CapturedStore()
     const epoch = { confVer: 1, version: 1 }
-    const before = await told(store)
-    expect((await told(store, { epoch: { confVer: 1, version: 9 } })).lines).toEqual(['ended: EpochNotMatchError'])
-    expect((await told(store, { regionId: 3 })).lines).toEqual(['ended: RegionNotFoundError'])
+    const before = await collectEvents(store)
+    expect((await collectEvents(store, { epoch: { confVer: 1, version: 9 } })).lines).toEqual([
+      'ended: EpochNotMatchError',
+    ])
+    expect((await collectEvents(store, { regionId: 3 })).lines).toEqual(['ended: RegionNotFoundError'])
     await store.regions.split(1, bytes('m'), { regionId: 4, peerIds: [5] })
     const [ended] = before.stream.read()
-    expect(ended).toMatchObject({ type: 'ended', error: { code: 'REGION_EPOCH_NOT_MATCH', seen: epoch } })
+    expect(ended).toMatchObject({ type: 'ended', error: { code: 'REGION_EPOCH_NOT_MATCH', requestEpoch: epoch } })
     expect(ended).toMatchObject({ error: { currentRegions: [{ id: 1 }, { id: 4 }] } })
 
     const current = { epoch: { confVer: 1, version: 2 } }
-    const left = await told(store, { ...current, regionId: 4 })
-    const right = await told(store, current)
+    const left = await collectEvents(store, { ...current, regionId: 4 })
+    const right = await collectEvents(store, current)
     await store.regions.merge(4, 1)
-    expect(left.stream.read().flatMap(shown)).toEqual(['ended: EpochNotMatchError'])
-    expect(right.stream.read().flatMap(shown)).toEqual(['ended: EpochNotMatchError'])
+    expect(left.stream.read().flatMap(formatEvent)).toEqual(['ended: EpochNotMatchError'])
+    expect(right.stream.read().flatMap(formatEvent)).toEqual(['ended: EpochNotMatchError'])
 
     const { version } = store.regions.regions[0]!.epoch
-    const last = await told(store, { epoch: { confVer: 1, version } })
+    const last = await collectEvents(store, { epoch: { confVer: 1, version } })
     await store.regions.transferAway(1)
-    expect(last.stream.read().flatMap(shown)).toEqual(['ended: NotLeaderError'])
-    expect((await told(store, { epoch: { confVer: 1, version } })).lines).toEqual(['ended: NotLeaderError'])
+    expect(last.stream.read().flatMap(formatEvent)).toEqual(['ended: NotLeaderError'])
+    expect((await collectEvents(store, { epoch: { confVer: 1, version } })).lines).toEqual(['ended: NotLeaderError'])
     expect(store.observerCount).toBe(0)
     expect(store.memory.usedBytes).toBe(0)
   })
@@ -117,7 +123,7 @@ describe('a subscription', () => {
   it('observes writes only while it is active', async () => {
     const store = new CapturedStore()
     expect(store.observerCount).toBe(0)
-    const { subscription, stream } = await told(store)
+    const { subscription, stream } = await collectEvents(store)
     expect(store.observerCount).toBe(1)
     await new TestTransactions(store.regions).prewrite(1n, [put('a', 'x')])
     subscription.end()
@@ -129,31 +135,31 @@ describe('a subscription', () => {
   it('receives resolved timestamps after the changes that they cover, and fewer if it reads slowly', async () => {
     const store = new CapturedStore()
     store.resolvedTs = 5n
-    const { lines, stream } = await told(store)
+    const { lines, stream } = await collectEvents(store)
     expect(lines).toEqual(['initialized', 'resolved 5'])
     const transactions = new TestTransactions(store.regions)
     store.capture.resolve(1, 6n)
     store.capture.resolve(1, 7n)
-    await transactions.commitAtOnce(8n, 9n, [put('a', 'x')])
+    await transactions.commitOnePhase(8n, 9n, [put('a', 'x')])
     store.capture.resolve(1, 10n)
     store.capture.resolve(1, 4n)
-    expect(stream.read().flatMap(shown)).toEqual(['resolved 7', 'committed put a = x start 8 commit 9'])
+    expect(stream.read().flatMap(formatEvent)).toEqual(['resolved 7', 'committed put a = x start 8 commit 9'])
     store.capture.resolve(1, 11n)
-    expect(stream.read().flatMap(shown)).toEqual(['resolved 11'])
+    expect(stream.read().flatMap(formatEvent)).toEqual(['resolved 11'])
   })
 
   it('whose client does not read is ended and releases its memory, without blocking writers', async () => {
     const store = new CapturedStore({ memoryBytes: 100_000 })
-    const slow = await told(store)
-    const fast = await told(store)
+    const slow = await collectEvents(store)
+    const fast = await collectEvents(store)
     const transactions = new TestTransactions(store.regions)
     const value = 'v'.repeat(1000)
     for (let at = 0n; at < 200n; at++) {
-      await transactions.commitAtOnce(2n * at + 1n, 2n * at + 2n, [put(`k${at}`, value)])
+      await transactions.commitOnePhase(2n * at + 1n, 2n * at + 2n, [put(`k${at}`, value)])
       expect(store.memory.usedBytes).toBeLessThanOrEqual(100_000)
       if (at % 2n === 0n) fast.stream.read()
     }
-    expect(slow.stream.read().flatMap(shown)).toEqual(['ended: CongestedError'])
+    expect(slow.stream.read().flatMap(formatEvent)).toEqual(['ended: CongestedError'])
     expect(fast.subscription.isEnded).toBe(false)
   })
 })
@@ -163,29 +169,29 @@ describe('a scan', () => {
     const store = new CapturedStore({ scanConcurrency: 1 })
     const mutations = Array.from({ length: 8 }, (_, at) => put(`k${at}`, 'v'.repeat(1 << 20)))
     const transactions = new TestTransactions(store.regions)
-    for (const mutation of mutations) await transactions.commitAtOnce(1n, 2n, [mutation])
+    for (const mutation of mutations) await transactions.commitOnePhase(1n, 2n, [mutation])
     const running = new TestStream(store)
-    store.capture.subscribe(wanted, running.queue)
-    const queued = await told(store)
-    const cancelled = await told(store, { epoch: { confVer: 1, version: 2 } })
+    store.capture.subscribe(defaultRequest, running.queue)
+    const queued = await collectEvents(store)
+    const cancelled = await collectEvents(store, { epoch: { confVer: 1, version: 2 } })
     cancelled.subscription.end()
     await store.regions.split(1, encodeKey(bytes('b')), { regionId: 4, peerIds: [5] })
     expect(running.read().map(({ type }) => type)).toEqual(['rows', 'rows', 'rows', 'rows', 'ended'])
     await settled()
     expect([running.read(), cancelled.stream.read()]).toEqual([[], []])
-    expect(queued.stream.read().flatMap(shown)).toEqual(['ended: EpochNotMatchError'])
+    expect(queued.stream.read().flatMap(formatEvent)).toEqual(['ended: EpochNotMatchError'])
     expect([store.observerCount, store.memory.usedBytes]).toEqual([0, 0])
   })
 
   it('reads the old value of a stale lock that is older than the latest commit', async () => {
     const store = new CapturedStore()
     const transactions = new TestTransactions(store.regions)
-    await transactions.commitAtOnce(1n, 2n, [put('a', 'old')])
-    await transactions.commitAtOnce(10n, 11n, [put('a', 'new')])
+    await transactions.commitOnePhase(1n, 2n, [put('a', 'old')])
+    await transactions.commitOnePhase(10n, 11n, [put('a', 'new')])
     const txn = new MvccTxn(10n)
     txn.putLock(encodeKey(bytes('a')), createLock({ kind: 'delete', primary: bytes('a'), startTs: 10n, ttlMs: 1 }))
     await store.regions.write({ regionId: 1 }, txn.changes)
-    const { lines } = await told(store, { checkpoint: 11n, wantsOldValues: true })
+    const { lines } = await collectEvents(store, { checkpoint: 11n, includeOldValues: true })
     expect(lines).toEqual(['prewrite delete a start 10 before old', 'initialized'])
   })
 
@@ -194,13 +200,13 @@ describe('a scan', () => {
     const transactions = new TestTransactions(store.regions)
     const value = 'v'.repeat(100_000)
     for (let at = 0n; at < 100n; at++) {
-      await transactions.commitAtOnce(2n * at + 1n, 2n * at + 2n, [put(`k${at}`, value)])
+      await transactions.commitOnePhase(2n * at + 1n, 2n * at + 2n, [put(`k${at}`, value)])
     }
     const stream = new TestStream(store)
-    store.capture.subscribe(wanted, stream.queue)
+    store.capture.subscribe(defaultRequest, stream.queue)
     await settled()
-    expect(stream.queue.takenBytes).toBeGreaterThan(4_000_000)
-    expect(stream.queue.takenBytes).toBeLessThan(6_000_000)
+    expect(stream.queue.reservedBytes).toBeGreaterThan(4_000_000)
+    expect(stream.queue.reservedBytes).toBeLessThan(6_000_000)
     let rowCount = 0
     let isInitialized = false
     while (!isInitialized) {
@@ -225,9 +231,9 @@ interface Commit {
 it('emits every change exactly once, whenever a subscription starts', async () => {
   await forSeeds(100, async (_seed, random) => {
     const later = async () => {
-      for (let count = below(random, 8); count > 0; count--) await Promise.resolve()
+      for (let count = randomBelow(random, 8); count > 0; count--) await Promise.resolve()
     }
-    const store = new CapturedStore({ beforeTelling: later })
+    const store = new CapturedStore({ beforeNotify: later })
     const transactions = new TestTransactions(store.regions)
     const commits: Commit[] = []
     let now = 0n
@@ -237,11 +243,11 @@ it('emits every change exactly once, whenever a subscription starts', async () =
       for (let count = 0; count < 6; count++) {
         await later()
         const startTs = ++now
-        const value = below(random, 2) === 0 ? `${startTs}` : `${startTs}`.padEnd(300, '.')
-        const way = below(random, 5)
+        const value = randomBelow(random, 2) === 0 ? `${startTs}` : `${startTs}`.padEnd(300, '.')
+        const way = randomBelow(random, 5)
         if (way === 0) {
           const commitTs = ++now
-          await transactions.commitAtOnce(startTs, commitTs, [put(key, value)])
+          await transactions.commitOnePhase(startTs, commitTs, [put(key, value)])
           commits.push({ key, startTs, commitTs, value })
           continue
         }
@@ -258,12 +264,12 @@ it('emits every change exactly once, whenever a subscription starts', async () =
 
     const streams: { readonly stream: TestStream; readonly checkpoint: bigint }[] = []
     const subscribe = async (requestId: number) => {
-      for (let count = below(random, 60); count > 0; count--) await Promise.resolve()
-      const checkpoint = below(random, 2) === 0 ? 0n : now
+      for (let count = randomBelow(random, 60); count > 0; count--) await Promise.resolve()
+      const checkpoint = randomBelow(random, 2) === 0 ? 0n : now
       const stream = new TestStream(store)
       streams.push({ stream, checkpoint })
       store.capture.subscribe(
-        { ...wanted, requestId, checkpoint, wantsOldValues: below(random, 2) === 0 },
+        { ...defaultRequest, requestId, checkpoint, includeOldValues: randomBelow(random, 2) === 0 },
         stream.queue,
       )
     }

@@ -3,7 +3,7 @@ import type { TestApi } from '@stratakv/core/compliance'
 import type { TikvClient } from '../src/client.ts'
 import {
   CallAbortedError,
-  CallRefusedError,
+  CallRejectedError,
   InvalidArgumentError,
   KeyTooLargeError,
   ServerError,
@@ -300,21 +300,24 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       expect(await keysOf(client.raw.scan({}))).toEqual([])
     })
 
-    test(supports.checksum ? 'computes the checksum of a range' : 'reports that checksums are unsupported', async (client) => {
-      await fill(client)
-      if (!supports.checksum) {
-        expect(await failure(client.raw.checksum({}))).toBeInstanceOf(CallRefusedError)
-        return
-      }
-      const whole = await client.raw.checksum({})
-      const left = await client.raw.checksum({ end: 'k20' })
-      const right = await client.raw.checksum({ start: 'k20' })
-      expect(whole.crc64Xor).toBe(left.crc64Xor ^ right.crc64Xor)
-      expect(left.crc64Xor).not.toBe(right.crc64Xor)
-      expect([whole.pairCount, left.pairCount, right.pairCount]).toEqual([50, 20, 30])
-      expect(whole.totalBytes).toBe(left.totalBytes + right.totalBytes)
-      expect(await client.raw.checksum({ start: 'x' })).toEqual({ crc64Xor: 0n, pairCount: 0, totalBytes: 0 })
-    })
+    test(
+      supports.checksum ? 'computes the checksum of a range' : 'reports that checksums are unsupported',
+      async (client) => {
+        await fill(client)
+        if (!supports.checksum) {
+          expect(await failure(client.raw.checksum({}))).toBeInstanceOf(CallRejectedError)
+          return
+        }
+        const whole = await client.raw.checksum({})
+        const left = await client.raw.checksum({ end: 'k20' })
+        const right = await client.raw.checksum({ start: 'k20' })
+        expect(whole.crc64Xor).toBe(left.crc64Xor ^ right.crc64Xor)
+        expect(left.crc64Xor).not.toBe(right.crc64Xor)
+        expect([whole.pairCount, left.pairCount, right.pairCount]).toEqual([50, 20, 30])
+        expect(whole.totalBytes).toBe(left.totalBytes + right.totalBytes)
+        expect(await client.raw.checksum({ start: 'x' })).toEqual({ crc64Xor: 0n, pairCount: 0, totalBytes: 0 })
+      },
+    )
   })
 
   describe('raw: compare and swap', () => {
@@ -332,8 +335,8 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       await raw.put('k', 'a', { atomic: true })
       const missed = await raw.compareAndSwap('k', { previous: 'b', value: 'c' })
       expect([missed.swapped, textOf(missed.previous)]).toEqual([false, 'a'])
-      const met = await raw.compareAndSwap('k', { previous: 'a', value: 'c' })
-      expect([met.swapped, textOf(met.previous)]).toEqual([true, 'a'])
+      const matched = await raw.compareAndSwap('k', { previous: 'a', value: 'c' })
+      expect([matched.swapped, textOf(matched.previous)]).toEqual([true, 'a'])
       expect(textOf(await raw.get('k'))).toBe('c')
       const gone = await raw.compareAndSwap('none', { previous: 'a', value: 'c' })
       expect(gone).toEqual({ swapped: false, previous: undefined })

@@ -8,7 +8,7 @@ import {
   EntryTooLargeError,
   KeyExistsError,
   KeyLockedError,
-  KeyRefusedError,
+  KeyRejectedError,
   TransactionFinishedError,
   TransactionTooLargeError,
   WriteConflictError,
@@ -140,7 +140,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
     })
 
     test('reject a write over a size limit and stay usable', async (client) => {
-      const txn = await client.begin({ maxEntryCount: 2, maxEntryBytes: 10, maxTransactionBytes: 15 })
+      const txn = await client.begin({ maxEntries: 2, maxEntryBytes: 10, maxTransactionBytes: 15 })
       expect(() => txn.put('k', '0123456789')).toThrow(EntryTooLargeError)
       txn.put('a', '01234567')
       expect(() => txn.put('b', '012345678')).toThrow(TransactionTooLargeError)
@@ -151,8 +151,8 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
     })
 
     test('fail if a key is too long for the store', async (client) => {
-      const refused = await failure(client.txn((txn) => txn.put('k'.repeat(20_000), 'v')))
-      expect(refused).toBeInstanceOf(KeyRefusedError)
+      const rejected = await failure(client.txn((txn) => txn.put('k'.repeat(20_000), 'v')))
+      expect(rejected).toBeInstanceOf(KeyRejectedError)
     })
   })
 
@@ -285,11 +285,11 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
         const txn = await client.begin({ mode })
         await txn.lock(['a', 'k'])
         const late = await other.begin({ mode })
-        const locked = await failure(late.lock(['b', 'k'], { lockWaitMs: 0 }))
+        const locked = await failure(late.lock(['b', 'k'], { lockWaitTimeoutMs: 0 }))
         expect(locked).toBeInstanceOf(KeyLockedError)
         expect((locked as KeyLockedError).lockStartTs).toBe(txn.startTs)
         // The failed call has released its other key.
-        await client.txn((third) => third.getForUpdate('b', { lockWaitMs: 0 }), { mode })
+        await client.txn((third) => third.getForUpdate('b', { lockWaitTimeoutMs: 0 }), { mode })
         expect(textOf((locked as KeyLockedError).key)).toBe('k')
         const waiting = late.getForUpdate('k')
         await end(txn)
@@ -345,7 +345,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
             await txn.lock([first])
             if (++arrivedCount === 2) meet()
             await bothHaveOne
-            const values = txn.lock([second], { lockWaitMs: 30_000 })
+            const values = txn.lock([second], { lockWaitTimeoutMs: 30_000 })
             values.catch((error) => failures.push(error))
             txn.put('seen', `${textOf(await txn.getForUpdate('seen')) ?? ''}${(await values).length}`)
           },
@@ -358,9 +358,9 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect(textOf(await (await client.snapshot()).get('seen'))).toBe('11')
       expect(failures.length).toBe(1)
       expect(failures[0]).toBeInstanceOf(DeadlockError)
-      const { startTs, key, circle } = failures[0] as DeadlockError
-      expect(circle.map((wait) => wait.waitsForTs)).toEqual([startTs, circle[0]!.startTs])
-      expect(textOf(circle[1]!.key)).toBe(textOf(key))
+      const { startTs, key, waitChain } = failures[0] as DeadlockError
+      expect(waitChain.map((wait) => wait.waitsForTs)).toEqual([startTs, waitChain[0]!.startTs])
+      expect(textOf(waitChain[1]!.key)).toBe(textOf(key))
     })
 
     test('check unlocked writes for conflicts at commit', async (client, other) => {
@@ -373,7 +373,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
         expect(await failure(txn.commit())).toBeInstanceOf(WriteConflictError)
         expect(txn.state).toBe('rolled-back')
         // Nothing stays locked.
-        await other.txn((next) => next.lock(['a', 'k'], { lockWaitMs: 5000 }), { mode })
+        await other.txn((next) => next.lock(['a', 'k'], { lockWaitTimeoutMs: 5000 }), { mode })
       }
       const increment = (by: TikvClient) =>
         by.txn(async (txn) => txn.put('count', String(Number(textOf(await txn.get('count')) ?? 0) + 1)), { mode })
@@ -383,26 +383,26 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
 
     test('insert only keys that do not exist', async (client) => {
       await client.txn((txn) => txn.put('k', 'v'))
-      const insert = (lockedBefore: string[], lockedAfter: string[], isTakenBack = false) =>
+      const insert = (lockedBefore: string[], lockedAfter: string[], isDeletedAgain = false) =>
         failure(
           client.txn(
             async (txn) => {
               await txn.lock(lockedBefore)
               for (const key of ['free', 'k']) txn.insert(key, 'w')
               await txn.lock(lockedAfter)
-              if (isTakenBack) txn.delete('k')
+              if (isDeletedAgain) txn.delete('k')
             },
             { mode },
           ),
         )
-      for (const isTakenBack of [false, true]) {
+      for (const isDeletedAgain of [false, true]) {
         for (const [before, after] of [
           [['k'], []],
           [['a'], ['k']],
           [['a'], []],
           [[], []],
         ] as const) {
-          expect(await insert([...before], [...after], isTakenBack)).toBeInstanceOf(KeyExistsError)
+          expect(await insert([...before], [...after], isDeletedAgain)).toBeInstanceOf(KeyExistsError)
         }
       }
       await client.txn((txn) => txn.delete('k'))

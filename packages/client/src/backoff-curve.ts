@@ -1,4 +1,4 @@
-import { below, type Random } from '@stratakv/core'
+import { type Random, randomBelow } from '@stratakv/core'
 
 /** The reason for a backoff. Each reason has its own curve, as in client-go (`config/retry/config.go`). */
 export type BackoffKind =
@@ -50,7 +50,7 @@ export const backoffCurves: Readonly<Record<BackoffKind, BackoffCurve>> = {
  * together do not retry together.
  */
 export function requestedBackoffMs(retryAfterMs: number, random: Random): number {
-  return retryAfterMs + below(random, Math.ceil(retryAfterMs / 4) + 1)
+  return retryAfterMs + randomBelow(random, Math.ceil(retryAfterMs / 4) + 1)
 }
 
 /**
@@ -61,5 +61,5 @@ export function backoffMs(curve: BackoffCurve, waitCount: number, random: Random
   const fullMs = Math.min(curve.capMs, curve.baseMs * 2 ** waitCount)
   if (curve.jitter === 'none') return fullMs
   const halfMs = Math.floor(fullMs / 2)
-  return fullMs - halfMs + below(random, halfMs + 1)
+  return fullMs - halfMs + randomBelow(random, halfMs + 1)
 }

@@ -29,26 +29,26 @@ export interface BatchTransportDeps {
 
 export interface BatchTransportOptions {
   /** Maximum number of commands per BatchCommands message. Default: 128. */
-  readonly maxBatchCount: number
+  readonly maxBatchSize: number
   /** Maximum number of in-flight commands per store. Further commands are queued in order. Default: 4096. */
   readonly maxInFlight: number
   /** Maximum number of queued commands per store. Further commands are sent as unary calls. Default: 65,536. */
-  readonly maxWaiting: number
+  readonly maxQueueSize: number
   /**
    * Initial backoff before reopening a failed stream. It doubles, up to `maxReconnectDelayMs`, for each stream that
    * fails without a response. Defaults: 100 and 3000.
    */
-  readonly minReopenMs: number
-  readonly maxReopenMs: number
+  readonly minReconnectDelayMs: number
+  readonly maxReconnectDelayMs: number
 }
 
 /** `maxBatchSize` matches client-go's `max-batch-size`. */
 export const defaultBatchTransportOptions: BatchTransportOptions = {
-  maxBatchCount: 128,
+  maxBatchSize: 128,
   maxInFlight: 4096,
-  maxWaiting: 65_536,
-  minReopenMs: 100,
-  maxReopenMs: 3000,
+  maxQueueSize: 65_536,
+  minReconnectDelayMs: 100,
+  maxReconnectDelayMs: 3000,
 }
 
 /** A queued or in-flight command. */
@@ -120,7 +120,7 @@ export function batchTransport(deps: BatchTransportDeps, options: BatchTransport
  * Runs a callback after all currently pending I/O events. Browsers have no `setImmediate`, but they do not send batches
  * either.
  */
-const endOfTurn: (run: () => void) => void = typeof setImmediate === 'function' ? setImmediate : queueMicrotask
+const afterPendingEvents: (run: () => void) => void = typeof setImmediate === 'function' ? setImmediate : queueMicrotask
 
 /** Powers of two up to 1024. */
 const sizeBuckets = Array.from({ length: 11 }, (_, index) => 2 ** index)
@@ -163,7 +163,7 @@ class BatchConnection {
   ): MaybePromise<unknown> {
     const now = this.#deps.clock.now()
     const hasNoStream = this.#stream === undefined && now < this.#reopenAt
-    if (hasNoStream || this.#waiting.length >= this.#options.maxWaiting) {
+    if (hasNoStream || this.#waiting.length >= this.#options.maxQueueSize) {
       return this.#deps.direct.send(this.#address, command, request, signal)
     }
     return new Promise((resolve, reject) => {
@@ -172,7 +172,7 @@ class BatchConnection {
       if (signal !== undefined) this.#watch(entry, signal)
       this.#waiting.push(entry)
       this.#armTimer(deadline, now)
-      this.#flushSoon()
+      this.#scheduleFlush()
     })
   }
 
@@ -189,14 +189,14 @@ class BatchConnection {
 
   #watch(entry: Entry, signal: AbortSignal): void {
     entry.onAbort = () => {
-      this.#take(entry)
+      this.#abandon(entry)
       if (this.#isIdle()) this.#stopTimer()
     }
     signal.addEventListener('abort', entry.onAbort)
   }
 
   /** Fails a command before its response arrives. If it was sent, it may have been executed. */
-  #take(entry: Entry, status: 'cancelled' | 'deadlineExceeded' = 'cancelled'): void {
+  #abandon(entry: Entry, status: 'cancelled' | 'deadlineExceeded' = 'cancelled'): void {
     const error = new RpcStatusError(rpcStatus[status], `no response from ${this.#address}`)
     if (entry.id === 0) {
       this.#waiting.splice(this.#waiting.indexOf(entry), 1)
@@ -205,7 +205,7 @@ class BatchConnection {
       // A late response is ignored.
       this.#inFlight.delete(entry.id)
       this.#fail(entry, error)
-      this.#flushSoon()
+      this.#scheduleFlush()
     }
   }
 
@@ -214,11 +214,11 @@ class BatchConnection {
    * command is not delayed. Otherwise they are sent after all pending events, so that commands from different events
    * share a message. With 64 callers, this yields five times as many gets per CPU second.
    */
-  #flushSoon(): void {
+  #scheduleFlush(): void {
     if (this.#isFlushing || this.#waiting.length === 0) return
     this.#isFlushing = true
-    const soon = this.#inFlight.size === 0 ? queueMicrotask : endOfTurn
-    soon(() => {
+    const schedule = this.#inFlight.size === 0 ? queueMicrotask : afterPendingEvents
+    schedule(() => {
       this.#isFlushing = false
       this.#flush()
     })
@@ -226,8 +226,8 @@ class BatchConnection {
 
   #flush(): void {
     while (this.#waiting.length > 0 && !this.#isBlocked) {
-      const room = this.#options.maxInFlight - this.#inFlight.size
-      const count = Math.min(room, this.#waiting.length, this.#options.maxBatchCount)
+      const capacity = this.#options.maxInFlight - this.#inFlight.size
+      const count = Math.min(capacity, this.#waiting.length, this.#options.maxBatchSize)
       if (count <= 0) return
       const stream = this.#stream ?? this.#open()
       if (stream === undefined) return
@@ -274,7 +274,7 @@ class BatchConnection {
       this.#flush()
     })
     stream.onEnd((error) => {
-      if (this.#stream === stream) this.#lose(error)
+      if (this.#stream === stream) this.#onStreamEnd(error)
     })
     return stream
   }
@@ -287,42 +287,45 @@ class BatchConnection {
       const entry = this.#inFlight.get(id)
       if (entry === undefined) continue
       this.#inFlight.delete(id)
-      this.#answer(entry, responses[index]!)
+      this.#complete(entry, responses[index]!)
     }
     if (this.#isIdle()) this.#stopTimer()
-    else this.#flushSoon()
+    else this.#scheduleFlush()
   }
 
-  #answer(entry: Entry, { cmd }: BatchCommandsResponse_Response): void {
+  #complete(entry: Entry, { cmd }: BatchCommandsResponse_Response): void {
     this.#unwatch(entry)
     if (cmd?.case === entry.command.batchName) entry.resolve(cmd!.value)
     // A server that does not know the command sends an empty response.
     else
       entry.reject(
-        new RpcStatusError(rpcStatus.unimplemented, `${this.#address} does not support ${entry.command.batchName} in BatchCommands`),
+        new RpcStatusError(
+          rpcStatus.unimplemented,
+          `${this.#address} does not support ${entry.command.batchName} in BatchCommands`,
+        ),
       )
   }
 
   /** Handles the end of the stream. Commands that were sent on it may have been executed. */
-  #lose(cause: RpcStatusError | undefined): void {
+  #onStreamEnd(cause: RpcStatusError | undefined): void {
     const { clock } = this.#deps
-    const { minReopenMs, maxReopenMs } = this.#options
+    const { minReconnectDelayMs, maxReconnectDelayMs } = this.#options
     this.#stream = undefined
     this.#isBlocked = false
-    this.#reopenAt = clock.now() + Math.min(maxReopenMs, minReopenMs * 2 ** this.#failureCount)
+    this.#reopenAt = clock.now() + Math.min(maxReconnectDelayMs, minReconnectDelayMs * 2 ** this.#failureCount)
     this.#failureCount++
     const [sent, waiting] = [[...this.#inFlight.values()], this.#waiting]
     this.#inFlight.clear()
     this.#waiting = []
     this.#stopTimer()
-    const why = cause === undefined ? 'the server ended it' : cause.message
+    const reason = cause === undefined ? 'the server ended it' : cause.message
     for (const entry of sent) {
       // One unsupported command terminates the whole stream, so resend each command as a unary call.
       if (cause?.status === rpcStatus.unimplemented) this.#sendDirectly(entry)
       else
         this.#fail(
           entry,
-          new RpcStatusError(rpcStatus.unavailable, `the stream to ${this.#address} ended: ${why}`, { cause }),
+          new RpcStatusError(rpcStatus.unavailable, `the stream to ${this.#address} ended: ${reason}`, { cause }),
         )
     }
     for (const entry of waiting) this.#sendDirectly(entry)
@@ -369,7 +372,7 @@ class BatchConnection {
     const now = this.#deps.clock.now()
     let earliest = Number.POSITIVE_INFINITY
     for (const entry of [...this.#inFlight.values(), ...this.#waiting]) {
-      if (entry.deadline <= now) this.#take(entry, 'deadlineExceeded')
+      if (entry.deadline <= now) this.#abandon(entry, 'deadlineExceeded')
       else earliest = Math.min(earliest, entry.deadline)
     }
     if (earliest !== Number.POSITIVE_INFINITY) this.#armTimer(earliest, now)

@@ -1,5 +1,13 @@
 /// <reference lib="es2024.string" />
-import { type Check, checkArgument, emptyBytes, InvalidArgumentError, is, type Shape } from '@stratakv/core'
+import {
+  type Check,
+  checkArgument,
+  emptyBytes,
+  InvalidArgumentError,
+  is,
+  type KeyRange,
+  type Shape,
+} from '@stratakv/core'
 
 /** A key or value argument. Strings are encoded as UTF-8. */
 export type Bytes = Uint8Array | string
@@ -35,7 +43,7 @@ function isDetached(view: Uint8Array): boolean {
 /** Size of a slab. Small arrays share a slab, because allocating each one would cost more than copying it. */
 const slabBytes = 16 * 1024
 /** Arrays of at least this size get their own allocation, so that slabs are not left half empty. */
-const minOwnBytes = 2048
+const minUnpooledBytes = 2048
 
 /**
  * Copies bytes, so that the caller may reuse the originals. Small copies share a slab, which stays alive as long as any
@@ -47,41 +55,41 @@ export class ByteSlab {
   #used = 0
 
   /** Validates and copies the argument `name`. @throws InvalidArgumentError */
-  takeArgument(name: string, bytes: Bytes): Uint8Array {
+  copyArgument(name: string, bytes: Bytes): Uint8Array {
     checkArgument(name, bytes, validBytes)
-    return this.take(bytes)
+    return this.copy(bytes)
   }
 
   /** Validates and copies the argument `keys`. @throws InvalidArgumentError */
-  takeKeys(keys: readonly Bytes[]): Uint8Array[] {
+  copyKeys(keys: readonly Bytes[]): Uint8Array[] {
     checkArgument('keys', keys, validKeys)
-    return keys.map((key) => this.take(key))
+    return keys.map((key) => this.copy(key))
   }
 
   /** Only for validated bytes: a value of another type would corrupt the slab's offset. */
-  take(bytes: Bytes): Uint8Array {
-    if (typeof bytes === 'string') return this.#takeText(bytes)
+  copy(bytes: Bytes): Uint8Array {
+    if (typeof bytes === 'string') return this.#copyString(bytes)
     const length = bytes.length
     if (length === 0) return emptyBytes
-    if (length >= minOwnBytes) return new Uint8Array(bytes)
-    const start = this.#room(length)
+    if (length >= minUnpooledBytes) return new Uint8Array(bytes)
+    const start = this.#reserve(length)
     this.#slab.set(bytes, start)
     this.#used = start + length
     return this.#slab.subarray(start, start + length)
   }
 
-  #takeText(text: string): Uint8Array {
+  #copyString(text: string): Uint8Array {
     if (text === '') return emptyBytes
     // UTF-8 needs at most three bytes per UTF-16 code unit.
     const longest = text.length * 3
-    if (longest >= minOwnBytes) return this.#encoder.encode(text)
-    const start = this.#room(longest)
+    if (longest >= minUnpooledBytes) return this.#encoder.encode(text)
+    const start = this.#reserve(longest)
     const { written } = this.#encoder.encodeInto(text, this.#slab.subarray(start))
     this.#used = start + written
     return this.#slab.subarray(start, start + written)
   }
 
-  #room(length: number): number {
+  #reserve(length: number): number {
     if (this.#used + length > this.#slab.length) {
       this.#slab = new Uint8Array(slabBytes)
       this.#used = 0
@@ -91,28 +99,22 @@ export class ByteSlab {
 }
 
 /** Either the keys in `[start, end)`, where an omitted bound is unbounded, or all keys that start with `prefix`. */
-export type KeyRange =
+export type KeyRangeInput =
   | { readonly start?: Bytes; readonly end?: Bytes; readonly prefix?: undefined }
   | { readonly prefix: Bytes; readonly start?: undefined; readonly end?: undefined }
 
-/** The keys in `[start, end)`. An empty bound means no limit. */
-export interface ByteRange {
-  readonly start: Uint8Array
-  readonly end: Uint8Array
-}
-
 const bound = is.optional(validBytes)
-export const keyRangeShape: Shape<KeyRange> = { start: bound, end: bound, prefix: bound }
-export const validKeyRange = is.object<KeyRange>(keyRangeShape)
+export const keyRangeShape: Shape<KeyRangeInput> = { start: bound, end: bound, prefix: bound }
+export const validKeyRange = is.object<KeyRangeInput>(keyRangeShape)
 
 /** Validates and copies the argument `name`. @throws InvalidArgumentError */
-export function toByteRange(slab: ByteSlab, range: KeyRange, name = 'range', check = validKeyRange): ByteRange {
+export function toByteRange(slab: ByteSlab, range: KeyRangeInput, name = 'range', check = validKeyRange): KeyRange {
   checkArgument(name, range, check)
-  if (range.prefix === undefined) return { start: slab.take(range.start ?? ''), end: slab.take(range.end ?? '') }
+  if (range.prefix === undefined) return { start: slab.copy(range.start ?? ''), end: slab.copy(range.end ?? '') }
   if (range.start !== undefined || range.end !== undefined) {
     throw new InvalidArgumentError(`${name}.prefix`, 'cannot be combined with start or end')
   }
-  const start = slab.take(range.prefix)
+  const start = slab.copy(range.prefix)
   return { start, end: endOfPrefix(start) }
 }
 

@@ -1,6 +1,6 @@
 import { type Clock, ClosedError, type Histogram, type Random, type Telemetry } from '@stratakv/core'
 import { type BackoffKind, backoffCurves, backoffMs, requestedBackoffMs } from './backoff-curve.ts'
-import { BackoffExhaustedError, type BackoffStep, CallAbortedError, NoAnswerInTimeError } from './errors.ts'
+import { BackoffExhaustedError, type BackoffStep, CallAbortedError, CallTimeoutError } from './errors.ts'
 
 /**
  * The state of one API call across all its attempts: its abort signal and its remaining backoff budget. Similar to
@@ -18,14 +18,14 @@ export interface CallScope {
    */
   backoff(kind: BackoffKind, cause: Error, retryAfterMs?: number): Promise<void>
   /** @throws CallAbortedError if the signal is aborted */
-  check(): void
-  noteUndetermined(): void
+  throwIfAborted(): void
+  recordUndetermined(): void
   /**
    * Waits for a response from PD. The PD client retries internally, so this wait counts against the budget too. The
    * request is not cancelled if the wait ends early.
    * @throws CallTimeoutError if the budget runs out first, CallAbortedError
    */
-  within<T>(answer: Promise<T>): Promise<T>
+  withinBudget<T>(response: Promise<T>): Promise<T>
   /**
    * Creates a child scope for one of several concurrent subrequests. It starts with the backoff used so far and then
    * tracks its own. Its undetermined attempts also count in this scope.
@@ -41,7 +41,7 @@ export interface CallScopesDeps {
 
 export interface CallScopeOptions {
   /** Maximum total backoff time of one call, in milliseconds. The call fails once it is used up. */
-  readonly budgetMs: number
+  readonly maxBackoffMs: number
   readonly signal?: AbortSignal | undefined
 }
 
@@ -68,7 +68,7 @@ export class CallScopes {
   open(options: CallScopeOptions): CallScope {
     // A signal that a hundred calls share is not a leak: each call removes its listener when it ends.
     if (options.signal !== undefined) nodeEvents?.setMaxListeners(0, options.signal)
-    return new Call(this, options.budgetMs, options.signal, undefined, undefined)
+    return new Call(this, options.maxBackoffMs, options.signal, undefined, undefined)
   }
 }
 
@@ -83,20 +83,20 @@ class Call implements CallScope {
   readonly signal: AbortSignal | undefined
   undeterminedCount = 0
   readonly #scopes: CallScopes
-  readonly #budgetMs: number
+  readonly #maxBackoffMs: number
   readonly #parent: Call | undefined
   #waits: Waits | undefined
 
   constructor(
     scopes: CallScopes,
-    budgetMs: number,
+    maxBackoffMs: number,
     signal: AbortSignal | undefined,
     parent: Call | undefined,
     waits: Waits | undefined,
   ) {
     this.#scopes = scopes
     this.#parent = parent
-    this.#budgetMs = budgetMs
+    this.#maxBackoffMs = maxBackoffMs
     this.signal = signal
     this.#waits = waits
   }
@@ -105,53 +105,53 @@ class Call implements CallScope {
     return this.#scopes.deps.telemetry
   }
 
-  check(): void {
+  throwIfAborted(): void {
     if (this.signal?.aborted) throw new CallAbortedError(this.signal.reason)
   }
 
-  noteUndetermined(): void {
+  recordUndetermined(): void {
     this.undeterminedCount++
-    this.#parent?.noteUndetermined()
+    this.#parent?.recordUndetermined()
   }
 
   fork(): CallScope {
     const waits = this.#waits
     const copy = waits && { usedMs: waits.usedMs, counts: new Map(waits.counts), history: [...waits.history] }
-    return new Call(this.#scopes, this.#budgetMs, this.signal, this, copy)
+    return new Call(this.#scopes, this.#maxBackoffMs, this.signal, this, copy)
   }
 
-  within<T>(answer: Promise<T>): Promise<T> {
+  withinBudget<T>(response: Promise<T>): Promise<T> {
     const { clock } = this.#scopes.deps
     const { signal } = this
     const waits = this.#openWaits()
     const startedAt = clock.now()
     return new Promise((resolve, reject) => {
-      const leave = () => {
+      const cleanUp = () => {
         timer.cancel()
         signal?.removeEventListener('abort', abort)
         waits.usedMs += clock.now() - startedAt
       }
       const fail = (error: unknown) => {
-        leave()
+        cleanUp()
         reject(error)
       }
       const abort = () => fail(new CallAbortedError(signal?.reason))
-      const timer = clock.after(Math.max(0, this.#budgetMs - waits.usedMs), () => fail(new NoAnswerInTimeError()))
+      const timer = clock.after(Math.max(0, this.#maxBackoffMs - waits.usedMs), () => fail(new CallTimeoutError()))
       signal?.addEventListener('abort', abort)
       if (signal?.aborted) abort()
-      answer.then((value) => {
-        leave()
+      response.then((value) => {
+        cleanUp()
         resolve(value)
       }, fail)
     })
   }
 
   async backoff(kind: BackoffKind, cause: Error, retryAfterMs = 0): Promise<void> {
-    this.check()
+    this.throwIfAborted()
     const waits = this.#openWaits()
-    const leftMs = this.#budgetMs - waits.usedMs
+    const leftMs = this.#maxBackoffMs - waits.usedMs
     if (leftMs <= 0 || leftMs < retryAfterMs) {
-      throw new BackoffExhaustedError(this.#budgetMs, waits.counts, waits.history, cause, retryAfterMs)
+      throw new BackoffExhaustedError(this.#maxBackoffMs, waits.counts, waits.history, cause, retryAfterMs)
     }
     const count = waits.counts.get(kind) ?? 0
     const { random } = this.#scopes.deps
@@ -164,7 +164,7 @@ class Call implements CallScope {
     if (waits.history.length > maxHistory) waits.history.shift()
     this.#scopes.backoffSeconds.observe(waitMs / 1000, kind)
     await this.#wait(waitMs)
-    this.check()
+    this.throwIfAborted()
   }
 
   #openWaits(): Waits {
@@ -192,18 +192,18 @@ class Call implements CallScope {
  * Retries a PD request until it succeeds. `wrapError` converts a PD error to one that describes the request.
  * @throws BackoffExhaustedError, CallAbortedError, ClosedError
  */
-export async function askUntilAnswered<T>(
+export async function retryPdRequest<T>(
   scope: CallScope,
-  ask: () => Promise<T>,
-  failed: (cause: unknown) => Error,
+  request: () => Promise<T>,
+  wrapError: (cause: unknown) => Error,
 ): Promise<T> {
   for (;;) {
-    scope.check()
+    scope.throwIfAborted()
     try {
-      return await scope.within(ask())
+      return await scope.withinBudget(request())
     } catch (error) {
       if (error instanceof ClosedError || error instanceof CallAbortedError) throw error
-      await scope.backoff('pd-rpc', failed(error))
+      await scope.backoff('pd-rpc', wrapError(error))
     }
   }
 }

@@ -14,7 +14,7 @@ import {
 } from '@stratakv/core'
 import { APIVersion } from '@stratakv/proto/kvrpcpb'
 import { type BatchTransportOptions, batchTransport, defaultBatchTransportOptions } from './batch-transport.ts'
-import type { Bytes, KeyRange } from './bytes.ts'
+import type { Bytes, KeyRangeInput } from './bytes.ts'
 import { CallScopes } from './call-scope.ts'
 import type { Changes, ChangesOptions } from './changes/change.ts'
 import { ChangesClient } from './changes/changes-client.ts'
@@ -28,10 +28,10 @@ import { defaultRegionCacheOptions, type RegionCacheOptions } from './region-cac
 import { RegionDispatcher } from './region-dispatcher.ts'
 import type { ContextDefaults } from './region-route.ts'
 import type { KeyVersions } from './txn/key-versions.ts'
-import type { LockSweepOptions, LockSweepReport } from './txn/lock-sweep.ts'
+import type { ResolveLocksOptions, ResolveLocksResult } from './txn/lock-sweep.ts'
 import type { Snapshot } from './txn/snapshot.ts'
 import {
-  validLockSweepOptions,
+  validResolveLocksOptions,
   validRunOptions,
   validSnapshotOptions,
   validTxnClientOptions,
@@ -89,16 +89,16 @@ export const clientOptionsShape: Shape<ClientOptions> = {
   raw: validRawClientOptions,
   txn: validTxnClientOptions,
   regionCache: is.options<RegionCacheOptions>({
-    maxRegionCount: is.integer(1),
+    maxRegions: is.integer(1),
     maxIdleMs: is.number(0),
     idleJitterMs: is.integer(0),
   }),
   batch: is.options<BatchTransportOptions>({
-    maxBatchCount: is.integer(1),
+    maxBatchSize: is.integer(1),
     maxInFlight: is.integer(1),
-    maxWaiting: is.integer(0),
-    minReopenMs: is.number(0),
-    maxReopenMs: is.number(0),
+    maxQueueSize: is.integer(0),
+    minReconnectDelayMs: is.number(0),
+    maxReconnectDelayMs: is.number(0),
   }),
   requestSource: is.string,
 }
@@ -138,7 +138,7 @@ export interface TikvClient extends AsyncDisposable {
    * Returns the MVCC versions and the lock of a transactional key. Intended for debugging; applications should read
    * from a snapshot.
    *
-   * @throws ServerError, BackoffExhaustedError, CallAbortedError, CallRefusedError, ClosedError
+   * @throws ServerError, BackoffExhaustedError, CallAbortedError, CallRejectedError, ClosedError
    */
   versions(key: Bytes, options?: TxnCallOptions): Promise<KeyVersions>
   /**
@@ -146,7 +146,7 @@ export interface TikvClient extends AsyncDisposable {
    * regions. The iteration survives splits, merges, leader changes and store restarts without duplicating changes, and
    * retries indefinitely.
    *
-   * The iteration may throw ChangesGoneError, ChangesUnavailableError, CallAbortedError, CallRefusedError or
+   * The iteration may throw ChangesExpiredError, ChangesUnavailableError, CallAbortedError, CallRejectedError or
    * ClosedError.
    */
   changes(options?: ChangesOptions): Changes
@@ -157,7 +157,11 @@ export interface TikvClient extends AsyncDisposable {
    * transactions are committed, and other transactions are rolled back once their TTL has expired. GC must do this
    * before it deletes versions.
    */
-  resolveLocksBefore(safePoint: Timestamp, range?: KeyRange, options?: LockSweepOptions): Promise<LockSweepReport>
+  resolveLocksBefore(
+    safePoint: Timestamp,
+    range?: KeyRangeInput,
+    options?: ResolveLocksOptions,
+  ): Promise<ResolveLocksResult>
   /**
    * Closes the client, so that new calls fail with ClosedError. Background commits of secondary keys get
    * `txn.background.closeTimeoutMs` to finish. Calls still in flight after that may fail. Idempotent.
@@ -171,7 +175,7 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...s
   checkArgument('options', options, validOptions)
   checkNoSurplus(2, surplus)
   const { rpc, telemetry } = deps
-  const transport = rpc.supports.batchingPays
+  const transport = rpc.supports.prefersBatching
     ? batchTransport(deps, withDefaults(defaultBatchTransportOptions, options.batch))
     : directTransport(rpc)
   const scopes = new CallScopes(deps)
@@ -189,7 +193,7 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...s
   const { keyspace } = options
   const regionsFor = (mode: 'raw' | 'txn') =>
     keyspace === undefined ? requests : new KeyspaceRegions(requests, new KeyspaceKeys(mode, keyspace.id))
-  const sharesMessages = !rpc.supports.batchingPays
+  const sharesMessages = !rpc.supports.prefersBatching
   const txn = new TxnClient({ ...deps, regions: regionsFor('txn'), scopes, sharesMessages }, options.txn)
   const changes = new ChangesClient({
     ...deps,
@@ -239,7 +243,7 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...s
     },
     async resolveLocksBefore(safePoint, range, options, ...surplus) {
       checkArgument('safePoint', safePoint, is.uint64)
-      checkArgument('options', options, validLockSweepOptions)
+      checkArgument('options', options, validResolveLocksOptions)
       checkNoSurplus(3, surplus)
       return await txn.resolveLocksBefore(safePoint, range, { ...options })
     },

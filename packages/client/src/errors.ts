@@ -27,14 +27,14 @@ export interface BackoffStep {
 /** The call has used up its backoff budget, or the next backoff would exceed it. `cause` is the last error. */
 export class BackoffExhaustedError extends ClientError {
   readonly code = 'CLIENT_BACKOFF_EXHAUSTED'
-  readonly budgetMs: number
+  readonly maxBackoffMs: number
   /** Number of backoffs by kind. */
   readonly waitCounts: ReadonlyMap<BackoffKind, number>
   /** The most recent backoffs, oldest first. */
   readonly history: readonly BackoffStep[]
 
   constructor(
-    budgetMs: number,
+    maxBackoffMs: number,
     waitCounts: ReadonlyMap<BackoffKind, number>,
     history: readonly BackoffStep[],
     cause: Error,
@@ -45,10 +45,10 @@ export class BackoffExhaustedError extends ClientError {
     const waits = counts === '' ? '' : ` (${counts})`
     const limit =
       retryAfterMs > 0
-        ? `retries exhausted${waits}: the store requested a backoff of ${retryAfterMs} ms, which does not fit the budget of ${budgetMs} ms`
-        : `retries exhausted after ${budgetMs} ms of backoff${waits}`
+        ? `retries exhausted${waits}: the store requested a backoff of ${retryAfterMs} ms, which does not fit the budget of ${maxBackoffMs} ms`
+        : `retries exhausted after ${maxBackoffMs} ms of backoff${waits}`
     super(`${limit}; last error: ${cause.message}`, { cause })
-    this.budgetMs = budgetMs
+    this.maxBackoffMs = maxBackoffMs
     this.waitCounts = waitCounts
     this.history = history
   }
@@ -64,8 +64,8 @@ export class CallAbortedError extends ClientError {
 }
 
 /** The server failed the call with a non-retryable gRPC status, such as UNIMPLEMENTED. The status is in `cause`. */
-export class CallRefusedError extends ClientError {
-  readonly code = 'CLIENT_CALL_REFUSED'
+export class CallRejectedError extends ClientError {
+  readonly code = 'CLIENT_CALL_REJECTED'
   readonly address: string
   readonly method: string
 
@@ -77,7 +77,7 @@ export class CallRefusedError extends ClientError {
 }
 
 /** The region rejected the request with a non-retryable error. */
-export abstract class RegionRefusedError extends ClientError {
+export abstract class RegionRejectedError extends ClientError {
   readonly regionId: RegionId
   constructor(regionId: RegionId, message: string) {
     super(message)
@@ -86,7 +86,7 @@ export abstract class RegionRefusedError extends ClientError {
 }
 
 /** One write is larger than the store's `raftstore.raft-entry-max-size`. */
-export class WriteTooLargeError extends RegionRefusedError {
+export class WriteTooLargeError extends RegionRejectedError {
   readonly code = 'CLIENT_WRITE_TOO_LARGE'
   readonly entryBytes: number
 
@@ -97,12 +97,12 @@ export class WriteTooLargeError extends RegionRefusedError {
 }
 
 /** A flashback to an earlier timestamp is in progress, and the cluster serves no other requests meanwhile. */
-export class FlashbackError extends RegionRefusedError {
+export class FlashbackError extends RegionRejectedError {
   readonly code = 'CLIENT_FLASHBACK'
 }
 
 /** The read timestamp is greater than any that PD has allocated. */
-export class InvalidTimestampError extends RegionRefusedError {
+export class InvalidTimestampError extends RegionRejectedError {
   readonly code = 'CLIENT_INVALID_TIMESTAMP'
 }
 
@@ -110,8 +110,8 @@ export class InvalidTimestampError extends RegionRefusedError {
  * A region error that led to a retry. It appears in the `history` and `cause` of other errors.
  * `label` is client-go's name for the kind of error.
  */
-export class RegionErrorMet extends ClientError {
-  readonly code = 'CLIENT_REGION_ERROR_MET'
+export class RetryableRegionError extends ClientError {
+  readonly code = 'CLIENT_RETRYABLE_REGION_ERROR'
   readonly label: string
   readonly regionId: RegionId
   /** The backoff requested by a busy store, or 0 if none. */
@@ -126,8 +126,8 @@ export class RegionErrorMet extends ClientError {
 }
 
 /** PD did not respond within the call's backoff budget. */
-export class NoAnswerInTimeError extends ClientError {
-  readonly code = 'CLIENT_NO_ANSWER_IN_TIME'
+export class CallTimeoutError extends ClientError {
+  readonly code = 'CLIENT_CALL_TIMEOUT'
   constructor() {
     super('no response within the backoff budget of the call')
   }

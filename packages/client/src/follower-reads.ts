@@ -1,4 +1,4 @@
-import { below, is, isPromise, type Random, RpcStatusError } from '@stratakv/core'
+import { is, isPromise, type Random, RpcStatusError, randomBelow } from '@stratakv/core'
 import type * as errorpb from '@stratakv/proto/errorpb'
 import { Context } from '@stratakv/proto/kvrpcpb'
 import type { CallScope } from './call-scope.ts'
@@ -49,22 +49,22 @@ export class FollowerReads {
     const { stores, transport, random, onRegionError } = this.#deps
     const followers = route.peers.filter(({ id }) => id !== route.target.id)
     if (followers.length === 0) return undefined
-    const peer = followers[below(random, followers.length)]!
+    const peer = followers[randomBelow(random, followers.length)]!
     const store = stores.entry(peer.storeId)
     const address = store.address ?? (await stores.load(scope, store))
     if (address === undefined) return undefined
-    scope.check()
+    scope.throwIfAborted()
     const timeoutMs = Math.min(command.timeoutMs, maxFollowerTimeoutMs)
-    const context = route.contextOver(request.context, timeoutMs, peer)
+    const context = route.buildContext(request.context, timeoutMs, peer)
     try {
-      const answer = transport.send(address, { ...command, timeoutMs }, { ...request, context }, scope.signal)
-      const response = isPromise(answer) ? await answer : answer
+      const result = transport.send(address, { ...command, timeoutMs }, { ...request, context }, scope.signal)
+      const response = isPromise(result) ? await result : result
       if (response.regionError === undefined) return response
       onRegionError(response.regionError)
     } catch (error) {
       if (!(error instanceof RpcStatusError || error instanceof NotSentError)) throw error
       // The store may have restarted at a different address.
-      stores.doubt(store)
+      stores.invalidate(store)
     }
     return undefined
   }
@@ -76,6 +76,6 @@ export function isForFollower({ context }: RegionRequest): boolean {
 }
 
 /** Converts a follower read to a leader read. */
-export function atLeader<Req extends RegionRequest>(request: Req): Req {
+export function toLeaderRead<Req extends RegionRequest>(request: Req): Req {
   return { ...request, context: request.context && { ...request.context, replicaRead: false, staleRead: false } }
 }

@@ -44,7 +44,8 @@ const validOptions = is.options<ConnectOptions>({
 /**
  * Connects to the cluster with these PD endpoints. The connections keep the process alive until the client is closed.
  *
- * @throws InvalidArgumentError, PdUnavailableError if no endpoint responds, KeyspaceNotFoundError,
+ * @throws InvalidArgumentError, PdUnavailableError if no endpoint responds (immediately if all refuse the
+ * connection), KeyspaceNotFoundError,
  * KeyspaceNotEnabledError. No connection is left open on failure.
  */
 export async function connect(options: ConnectOptions, ...surplus: []): Promise<TikvClient> {
@@ -56,7 +57,7 @@ export async function connect(options: ConnectOptions, ...surplus: []): Promise<
   const clock = systemClock()
   const random = systemRandom()
   const rpc = grpcRpc({ clock, random }, grpc)
-  const placementDriver = new PdClient({ rpc, clock, random }, { endpoints: pd })
+  const placementDriver = new PdClient({ rpc, clock, random }, { endpoints: pd, failFast: true })
   const disconnect = async () => {
     placementDriver.close()
     await rpc.close()

@@ -6,33 +6,33 @@
  */
 export type { BackoffKind } from './backoff-curve.ts'
 export { type BatchTransportOptions, defaultBatchTransportOptions } from './batch-transport.ts'
-export type { Bytes, KeyRange } from './bytes.ts'
+export type { Bytes, KeyRangeInput } from './bytes.ts'
 export {
   type Change,
   type ChangeBatch,
   type ChangeKind,
   type ChangeOptions,
+  type ChangeRetention,
   type Changes,
   type ChangesOptions,
   defaultChangeBufferBytes,
   defaultCheckpointIntervalMs,
-  type HistoryFor,
 } from './changes/change.ts'
-export { ChangesGoneError, ChangesUnavailableError } from './changes/errors.ts'
+export { ChangesExpiredError, ChangesUnavailableError } from './changes/errors.ts'
 export { type ClientDeps, type ClientKeyspace, type ClientOptions, createClient, type TikvClient } from './client.ts'
 export {
   ApiVersionMismatchError,
   BackoffExhaustedError,
   type BackoffStep,
   CallAbortedError,
-  CallRefusedError,
+  CallRejectedError,
   ClientError,
   FlashbackError,
   InvalidArgumentError,
   InvalidTimestampError,
   KeyTooLargeError,
-  RegionErrorMet,
-  RegionRefusedError,
+  RegionRejectedError,
+  RetryableRegionError,
   RouteUnknownError,
   ServerError,
   UndeterminedError,
@@ -61,7 +61,7 @@ export { defaultRegionCacheOptions, type RegionCacheOptions } from './region-cac
 export type { BackgroundTasksOptions } from './txn/background-tasks.ts'
 export {
   type BaseTransaction,
-  defaultLockWaitMs,
+  defaultLockWaitTimeoutMs,
   type TransactionOptions,
   type TransactionState,
 } from './txn/base-transaction.ts'
@@ -71,7 +71,7 @@ export {
   EntryTooLargeError,
   KeyExistsError,
   KeyLockedError,
-  KeyRefusedError,
+  KeyRejectedError,
   type LockWaitEdge,
   ProtocolViolationError,
   SnapshotTooOldError,
@@ -84,13 +84,13 @@ export {
 } from './txn/errors.ts'
 export type { KeyVersion, KeyVersions, VersionKind } from './txn/key-versions.ts'
 export type { LockResolverOptions } from './txn/lock-resolver.ts'
-export { defaultLockPageCount, type LockSweepOptions, type LockSweepReport } from './txn/lock-sweep.ts'
+export { defaultLockPageSize, type ResolveLocksOptions, type ResolveLocksResult } from './txn/lock-sweep.ts'
 export { defaultMemBufferLimits, type MemBufferLimits } from './txn/mem-buffer.ts'
 export type { LockOptions, PessimisticTransaction } from './txn/pessimistic-transaction.ts'
 export { firstKeyFrom } from './txn/region-boundary.ts'
 export type { Snapshot } from './txn/snapshot.ts'
 export type { SnapshotOptions } from './txn/snapshot-reads.ts'
-export { defaultScanPageCount, type TxnScanOptions } from './txn/snapshot-scan.ts'
+export { defaultScanPageSize, type TxnScanOptions } from './txn/snapshot-scan.ts'
 export type { Transaction } from './txn/transaction.ts'
 export {
   defaultTxnClientOptions,

@@ -1,7 +1,7 @@
 import { RpcStatusError, rpcStatus } from '@stratakv/core'
-import { CallRefusedError, ServerError } from './errors.ts'
+import { CallRejectedError, ServerError } from './errors.ts'
 import type { KeyValue } from './raw-options.ts'
-import { KeyRefusedError } from './txn/errors.ts'
+import { KeyRejectedError } from './txn/errors.ts'
 
 /** Target size of a page: well below the limits of stores (64 MiB) and gRPC, and quick to send. */
 const maxPageBytes = 16 * 1024 * 1024
@@ -30,7 +30,7 @@ export class PageSize {
     return this.#count
   }
 
-  came(pairs: readonly KeyValue[]): void {
+  observe(pairs: readonly KeyValue[]): void {
     if (pairs.length === 0) return
     const bytes = pairs.reduce((total, { key, value }) => total + key.length + value.length, 0)
     const fittingCount = Math.floor((maxPageBytes * pairs.length) / Math.max(1, bytes))
@@ -41,9 +41,9 @@ export class PageSize {
    * Lowers the count if the response may have been too large. Returns true if the request should be retried with the
    * new count.
    */
-  shrinksFor(error: unknown, askedCount: number): boolean {
-    if (askedCount <= 1 || !mayBeTooLarge(error)) return false
-    this.#count = Math.ceil(askedCount / divisor)
+  shrinkOnError(error: unknown, requestedCount: number): boolean {
+    if (requestedCount <= 1 || !mayBeTooLarge(error)) return false
+    this.#count = Math.ceil(requestedCount / divisor)
     return true
   }
 }
@@ -65,7 +65,7 @@ export function smallerRequests<T>(error: unknown, keys: readonly T[]): readonly
  * a smaller request.
  */
 function mayBeTooLarge(error: unknown): boolean {
-  if (error instanceof ServerError || error instanceof KeyRefusedError) return true
-  if (!(error instanceof CallRefusedError) || !(error.cause instanceof RpcStatusError)) return false
+  if (error instanceof ServerError || error instanceof KeyRejectedError) return true
+  if (!(error instanceof CallRejectedError) || !(error.cause instanceof RpcStatusError)) return false
   return error.cause.status === rpcStatus.resourceExhausted
 }

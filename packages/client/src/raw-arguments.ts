@@ -1,5 +1,5 @@
-import { compareBytes, InvalidArgumentError, is } from '@stratakv/core'
-import { type ByteRange, type ByteSlab, type KeyRange, toByteRange, validBytes, validKeyRange } from './bytes.ts'
+import { compareBytes, InvalidArgumentError, is, type KeyRange } from '@stratakv/core'
+import { type ByteSlab, type KeyRangeInput, toByteRange, validBytes, validKeyRange } from './bytes.ts'
 import { validReadFrom } from './follower-reads.ts'
 import {
   type CompareAndSwap,
@@ -40,11 +40,11 @@ export const validRanges = is.arrayOf(validKeyRange)
 export const validSwap = is.object<CompareAndSwap>({ previous: is.optional(validBytes), value: validBytes })
 
 export const validRawClientOptions = is.options<RawClientOptions>({
-  budgetMs: is.number(0),
+  maxBackoffMs: is.number(0),
   timeoutMs: is.number(1),
   rangeTimeoutMs: is.number(1),
-  maxParallelRequests: is.integer(1),
-  maxBatchKeyCount: is.integer(1),
+  maxConcurrentRequests: is.integer(1),
+  maxBatchKeys: is.integer(1),
   maxBatchBytes: is.integer(1),
   scanPageSize: pageSize,
   columnFamily: is.string,
@@ -52,7 +52,7 @@ export const validRawClientOptions = is.options<RawClientOptions>({
 })
 
 /** Stricter than {@link toByteRange}, because an unset variable must not widen a deletion. @throws InvalidArgumentError */
-export function rangeToDelete(slab: ByteSlab, range: KeyRange, { allowAll }: RawDeleteRangeOptions): ByteRange {
+export function rangeToDelete(slab: ByteSlab, range: KeyRangeInput, { allowAll }: RawDeleteRangeOptions): KeyRange {
   const { start, end } = toByteRange(slab, range)
   for (const bound of ['start', 'end'] as const) {
     if (range.prefix === undefined && bound in range && range[bound] === undefined) {

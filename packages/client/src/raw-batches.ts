@@ -11,7 +11,7 @@ export interface RawChunk {
  * reaches `maxBytes` is still included, so that entries of any size can be sent. `bytesOf` returns the size of the
  * entry at a position.
  */
-export function cutIntoChunks(
+export function splitIntoChunks(
   groups: readonly RegionGroup[],
   limits: { readonly maxCount: number; readonly maxBytes: number },
   bytesOf: (index: number) => number,

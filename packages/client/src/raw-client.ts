@@ -5,6 +5,7 @@ import {
   checkNoSurplus,
   equalBytes,
   type Histogram,
+  type KeyRange,
   type MaybePromise,
   type Telemetry,
   toHex,
@@ -12,14 +13,13 @@ import {
 } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
-import { type ByteRange, ByteSlab, type Bytes, type KeyRange, toByteRange, validKeyRange } from './bytes.ts'
+import { ByteSlab, type Bytes, type KeyRangeInput, toByteRange, validKeyRange } from './bytes.ts'
 import type { CallScope } from './call-scope.ts'
 import { UndeterminedError } from './errors.ts'
 import { contextFor } from './follower-reads.ts'
 import { PageSize, smallerRequests } from './page-size.ts'
-import { ownPairs, refuseText } from './raw-answers.ts'
 import { rangeToDelete, validCount, validOptions, validPairs, validRanges, validSwap } from './raw-arguments.ts'
-import { cutIntoChunks, type RawChunk, runBounded } from './raw-batches.ts'
+import { type RawChunk, runBounded, splitIntoChunks } from './raw-batches.ts'
 import {
   type CompareAndSwap,
   type CompareAndSwapResult,
@@ -36,6 +36,7 @@ import {
   type RawWriteOptions,
 } from './raw-options.ts'
 import { RawRanges, type RawScan } from './raw-ranges.ts'
+import { throwIfServerError, toOwnedPairs } from './raw-responses.ts'
 import type { RegionCommand, RegionRequests } from './region-requests.ts'
 import type { CallKind, UserCalls } from './user-calls.ts'
 
@@ -84,8 +85,8 @@ function checkOptions(kind: RawCallKind, options: unknown, surplus: []): void {
  * **Buffers.** Arguments are copied before the call returns, so the caller may reuse them immediately. The caller owns
  * the results, but several may share one ArrayBuffer, so do not transfer it.
  *
- * **Errors.** Any call may fail with InvalidArgumentError, BackoffExhaustedError, CallAbortedError, CallRefusedError,
- * RegionRefusedError, ServerError or ClosedError. A failed write that may have been executed rejects with
+ * **Errors.** Any call may fail with InvalidArgumentError, BackoffExhaustedError, CallAbortedError, CallRejectedError,
+ * RegionRejectedError, ServerError or ClosedError. A failed write that may have been executed rejects with
  * UndeterminedError instead, regardless of the cause.
  */
 export class RawClient {
@@ -122,7 +123,7 @@ export class RawClient {
     // BatchCommands does not support these two.
     this.#compareAndSwap = { method: tikvMethods.rawCompareAndSwap, timeoutMs }
     this.#getKeyTtl = { method: tikvMethods.rawGetKeyTTL, timeoutMs }
-    this.#ranges = new RawRanges({ requests: deps.requests, own: (bytes) => this.#own(bytes) }, this.#options)
+    this.#ranges = new RawRanges({ requests: deps.requests, toOwned: (bytes) => this.#toOwned(bytes) }, this.#options)
     this.#keyValueBytes = deps.telemetry.histogram({
       name: 'tikv_client_rawkv_kv_size_bytes',
       help: 'Sizes of the keys and values of raw puts.',
@@ -134,11 +135,11 @@ export class RawClient {
   /** Returns the value of `key`, or `undefined` if it does not exist. */
   get(key: Bytes, options: RawReadOptions = noOptions, ...surplus: []): Promise<Uint8Array | undefined> {
     return this.#run(kinds.get, options, surplus, (scope) => {
-      const keyBytes = this.#callBytes.takeArgument('key', key)
+      const keyBytes = this.#callBytes.copyArgument('key', key)
       const request = { context: contextFor(options.readFrom), key: keyBytes, cf: this.#cf(options) }
       return chain(this.#deps.requests.callKey(scope, this.#get, keyBytes, request), (response) => {
-        refuseText(kinds.get, response)
-        return response.notFound ? undefined : this.#own(response.value)
+        throwIfServerError(kinds.get, response)
+        return response.notFound ? undefined : this.#toOwned(response.value)
       })
     })
   }
@@ -146,8 +147,8 @@ export class RawClient {
   /** Sets `key` to `value`, optionally with a TTL. */
   put(key: Bytes, value: Bytes, options: RawPutOptions = noOptions, ...surplus: []): Promise<void> {
     return this.#run(kinds.put, options, surplus, (scope) => {
-      const keyBytes = this.#writtenBytes.takeArgument('key', key)
-      const valueBytes = this.#writtenBytes.takeArgument('value', value)
+      const keyBytes = this.#writtenBytes.copyArgument('key', key)
+      const valueBytes = this.#writtenBytes.copyArgument('value', value)
       this.#keyValueBytes.observe(keyBytes.length, 'key')
       this.#keyValueBytes.observe(valueBytes.length, 'value')
       const request: kvrpcpb.RawPutRequest = {
@@ -159,7 +160,7 @@ export class RawClient {
         forCas: this.#isAtomic(options),
       }
       return chain(this.#deps.requests.callKey(scope, this.#put, keyBytes, request), (response) =>
-        refuseText(kinds.put, response),
+        throwIfServerError(kinds.put, response),
       )
     })
   }
@@ -167,7 +168,7 @@ export class RawClient {
   /** Deletes `key`. A missing key is not an error. */
   delete(key: Bytes, options: RawWriteOptions = noOptions, ...surplus: []): Promise<void> {
     return this.#run(kinds.delete, options, surplus, (scope) => {
-      const keyBytes = this.#writtenBytes.takeArgument('key', key)
+      const keyBytes = this.#writtenBytes.copyArgument('key', key)
       const request: kvrpcpb.RawDeleteRequest = {
         context: undefined,
         key: keyBytes,
@@ -175,7 +176,7 @@ export class RawClient {
         forCas: this.#isAtomic(options),
       }
       return chain(this.#deps.requests.callKey(scope, this.#delete, keyBytes, request), (response) =>
-        refuseText(kinds.delete, response),
+        throwIfServerError(kinds.delete, response),
       )
     })
   }
@@ -190,7 +191,7 @@ export class RawClient {
     ...surplus: []
   ): Promise<(Uint8Array | undefined)[]> {
     return this.#run(kinds.batchGet, options, surplus, async (scope) => {
-      const keyBytes = this.#callBytes.takeKeys(keys)
+      const keyBytes = this.#callBytes.copyKeys(keys)
       const found = new Array<Uint8Array | undefined>(keys.length).fill(undefined)
       const cf = this.#cf(options)
       const { readFrom } = options
@@ -200,12 +201,12 @@ export class RawClient {
         try {
           const response = await this.#deps.requests.callRegion(part, this.#batchGet, region, request)
           if (response === 'moved') return 'moved'
-          const pairs = ownPairs(kinds.batchGet, response.pairs, (bytes) => this.#own(bytes))
+          const pairs = toOwnedPairs(kinds.batchGet, response.pairs, (bytes) => this.#toOwned(bytes))
           placePairs(pairs, keyBytes, indexes, found)
         } catch (error) {
           const smaller = smallerRequests(error, indexes)
           if (smaller === undefined) throw error
-          for (const few of smaller) await this.#inChunks(part, keyBytes, keyCountOnly, read, few)
+          for (const subset of smaller) await this.#inChunks(part, keyBytes, keyCountOnly, read, subset)
         }
         return undefined
       }
@@ -222,7 +223,7 @@ export class RawClient {
     return this.#run(kinds.batchPut, options, surplus, async (scope) => {
       checkArgument('pairs', pairs, validPairs)
       const copies = pairs.map(({ key, value }) => {
-        const copy = kvrpcpb.KvPair.create({ key: this.#writtenBytes.take(key), value: this.#writtenBytes.take(value) })
+        const copy = kvrpcpb.KvPair.create({ key: this.#writtenBytes.copy(key), value: this.#writtenBytes.copy(value) })
         this.#keyValueBytes.observe(copy.key.length, 'key')
         this.#keyValueBytes.observe(copy.value.length, 'value')
         return copy
@@ -243,7 +244,7 @@ export class RawClient {
           forCas,
         }
         const response = await this.#deps.requests.callRegion(part, this.#batchPut, region, request)
-        if (response !== 'moved') refuseText(kinds.batchPut, response)
+        if (response !== 'moved') throwIfServerError(kinds.batchPut, response)
         return response
       })
     })
@@ -252,12 +253,12 @@ export class RawClient {
   /** Deletes all keys. Like `batchPut`, it may use several requests and is not atomic. */
   batchDelete(keys: readonly Bytes[], options: RawWriteOptions = noOptions, ...surplus: []): Promise<void> {
     return this.#run(kinds.batchDelete, options, surplus, async (scope) => {
-      const keyBytes = this.#writtenBytes.takeKeys(keys)
+      const keyBytes = this.#writtenBytes.copyKeys(keys)
       const [cf, forCas] = [this.#cf(options), this.#isAtomic(options)]
       await this.#inChunks(scope, keyBytes, keyCountOnly, async (part, { region, indexes }) => {
         const request = { context: undefined, keys: indexes.map((index) => keyBytes[index]!), cf, forCas }
         const response = await this.#deps.requests.callRegion(part, this.#batchDelete, region, request)
-        if (response !== 'moved') refuseText(kinds.batchDelete, response)
+        if (response !== 'moved') throwIfServerError(kinds.batchDelete, response)
         return response
       })
     })
@@ -267,14 +268,18 @@ export class RawClient {
    * Iterates over the pairs in `range` in ascending key order. Pages are fetched lazily, and leaving the loop ends the
    * scan. Not a snapshot: it sees new writes to keys that it has not reached yet. Each page has its own backoff budget.
    */
-  scan(range: KeyRange, options: RawScanOptions = noOptions, ...surplus: []): AsyncIterableIterator<KeyValue> {
+  scan(range: KeyRangeInput, options: RawScanOptions = noOptions, ...surplus: []): AsyncIterableIterator<KeyValue> {
     const bytes = toByteRange(this.#callBytes, range)
     checkOptions(kinds.scan, options, surplus)
     return this.#walk(kinds.scan, bytes, { ...options }, false)
   }
 
   /** Like `scan`, but iterates over `[start, end)` in descending key order. */
-  reverseScan(range: KeyRange, options: RawScanOptions = noOptions, ...surplus: []): AsyncIterableIterator<KeyValue> {
+  reverseScan(
+    range: KeyRangeInput,
+    options: RawScanOptions = noOptions,
+    ...surplus: []
+  ): AsyncIterableIterator<KeyValue> {
     const bytes = toByteRange(this.#callBytes, range)
     checkOptions(kinds.reverseScan, options, surplus)
     return this.#walk(kinds.reverseScan, bytes, { ...options }, true)
@@ -282,7 +287,7 @@ export class RawClient {
 
   /** Returns the first `limit` pairs of each range, in ascending key order. */
   batchScan(
-    ranges: readonly KeyRange[],
+    ranges: readonly KeyRangeInput[],
     limit: number,
     options: Omit<RawScanOptions, 'limit'> = noOptions,
     ...surplus: []
@@ -293,7 +298,7 @@ export class RawClient {
       const scanOptions = { ...options }
       const results: KeyValue[][] = ranges.map(() => [])
       const byteRanges = ranges.map((range, index) => toByteRange(this.#callBytes, range, `ranges[${index}]`))
-      await runBounded([...byteRanges.entries()], this.#options.maxParallelRequests, async ([index, range]) => {
+      await runBounded([...byteRanges.entries()], this.#options.maxConcurrentRequests, async ([index, range]) => {
         const scan = this.#scanOf(kinds.batchScan, scanOptions, false)
         results[index] = await this.#ranges.scanUpTo(scope.fork(), range, scan, limit)
       })
@@ -307,7 +312,7 @@ export class RawClient {
    * @throws InvalidArgumentError if the range covers all keys and `allowAll` is not set, if `start` or `end` is present
    * but `undefined`, or if `start` is greater than `end`
    */
-  async deleteRange(range: KeyRange, options: RawDeleteRangeOptions = noOptions, ...surplus: []): Promise<void> {
+  async deleteRange(range: KeyRangeInput, options: RawDeleteRangeOptions = noOptions, ...surplus: []): Promise<void> {
     // Checked before the options, so that the error for `deleteRange(start, end)` names the range.
     checkArgument('range', range, validKeyRange)
     return this.#run(kinds.deleteRange, options, surplus, (scope) =>
@@ -322,7 +327,7 @@ export class RawClient {
 
   /** Computes the checksum of a range in the `default` column family. Not a snapshot: regions are read one by one. */
   checksum(
-    range: KeyRange,
+    range: KeyRangeInput,
     options: Omit<RawCallOptions, 'columnFamily'> = noOptions,
     ...surplus: []
   ): Promise<RawChecksum> {
@@ -345,22 +350,22 @@ export class RawClient {
     ...surplus: []
   ): Promise<CompareAndSwapResult> {
     return this.#run(kinds.compareAndSwap, options, surplus, (scope) => {
-      const keyBytes = this.#writtenBytes.takeArgument('key', key)
+      const keyBytes = this.#writtenBytes.copyArgument('key', key)
       checkArgument('swap', swap, validSwap)
       const request = kvrpcpb.RawCASRequest.create({
         key: keyBytes,
-        value: this.#writtenBytes.take(swap.value),
+        value: this.#writtenBytes.copy(swap.value),
         previousNotExist: swap.previous === undefined,
-        previousValue: this.#callBytes.take(swap.previous ?? ''),
+        previousValue: this.#callBytes.copy(swap.previous ?? ''),
         cf: this.#cf(options),
         ttl: options.ttlSeconds ?? 0,
       })
       return chain(this.#deps.requests.callKey(scope, this.#compareAndSwap, keyBytes, request), (response) => {
-        refuseText(kinds.compareAndSwap, response)
+        throwIfServerError(kinds.compareAndSwap, response)
         if (!response.succeed && scope.undeterminedCount > 0) {
           throw new UndeterminedError(kinds.compareAndSwap.name, new Error('an earlier attempt got no response'))
         }
-        const previous = response.previousNotExist ? undefined : this.#own(response.previousValue)
+        const previous = response.previousNotExist ? undefined : this.#toOwned(response.previousValue)
         return { swapped: response.succeed, previous }
       })
     })
@@ -369,10 +374,10 @@ export class RawClient {
   /** Returns the remaining TTL of `key` in seconds: 0 if it never expires, or `undefined` if it does not exist. */
   getKeyTtl(key: Bytes, options: RawCallOptions = noOptions, ...surplus: []): Promise<number | undefined> {
     return this.#run(kinds.getKeyTtl, options, surplus, (scope) => {
-      const keyBytes = this.#callBytes.takeArgument('key', key)
+      const keyBytes = this.#callBytes.copyArgument('key', key)
       const request = { context: undefined, key: keyBytes, cf: this.#cf(options) }
       return chain(this.#deps.requests.callKey(scope, this.#getKeyTtl, keyBytes, request), (response) => {
-        refuseText(kinds.getKeyTtl, response)
+        throwIfServerError(kinds.getKeyTtl, response)
         return response.notFound ? undefined : response.ttl
       })
     })
@@ -389,12 +394,12 @@ export class RawClient {
     } catch (error) {
       return Promise.reject(error)
     }
-    return this.#deps.calls.run(kind, this.#options.budgetMs, options.signal, body)
+    return this.#deps.calls.run(kind, this.#options.maxBackoffMs, options.signal, body)
   }
 
   async *#walk(
     kind: CallKind,
-    range: ByteRange,
+    range: KeyRange,
     options: RawScanOptions,
     reverse: boolean,
   ): AsyncGenerator<KeyValue, undefined> {
@@ -402,7 +407,7 @@ export class RawClient {
     let rest = range
     let leftCount = options.limit ?? Number.POSITIVE_INFINITY
     while (leftCount > 0) {
-      const page = await this.#deps.calls.run(kind, this.#options.budgetMs, options.signal, (scope) =>
+      const page = await this.#deps.calls.run(kind, this.#options.maxBackoffMs, options.signal, (scope) =>
         this.#ranges.page(scope, rest, scan, leftCount),
       )
       leftCount -= page.pairs.length
@@ -429,14 +434,14 @@ export class RawClient {
     send: (scope: CallScope, chunk: RawChunk) => Promise<unknown>,
     positions: readonly number[] = keys.map((_, index) => index),
   ): Promise<void> {
-    const { maxBatchKeyCount, maxBatchBytes, maxParallelRequests } = this.#options
+    const { maxBatchKeys, maxBatchBytes, maxConcurrentRequests } = this.#options
     const grouped = await this.#deps.requests.groupByRegion(
       scope,
       positions.map((index) => keys[index]!),
     )
     const groups = grouped.map(({ region, indexes }) => ({ region, indexes: indexes.map((at) => positions[at]!) }))
-    const chunks = cutIntoChunks(groups, { maxCount: maxBatchKeyCount, maxBytes: maxBatchBytes }, bytesOf)
-    await runBounded(chunks, maxParallelRequests, async (chunk) => {
+    const chunks = splitIntoChunks(groups, { maxCount: maxBatchKeys, maxBytes: maxBatchBytes }, bytesOf)
+    await runBounded(chunks, maxConcurrentRequests, async (chunk) => {
       const part = chunks.length === 1 ? scope : scope.fork()
       const outcome = await send(part, chunk)
       if (outcome === 'moved') await this.#inChunks(part, keys, bytesOf, send, chunk.indexes)
@@ -451,8 +456,8 @@ export class RawClient {
     return options.atomic ?? this.#options.atomic
   }
 
-  #own(bytes: Uint8Array): Uint8Array {
-    return this.#deps.sharesMessages ? this.#resultBytes.take(bytes) : bytes
+  #toOwned(bytes: Uint8Array): Uint8Array {
+    return this.#deps.sharesMessages ? this.#resultBytes.copy(bytes) : bytes
   }
 }
 

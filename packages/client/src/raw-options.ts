@@ -86,7 +86,7 @@ export const maxScanPageSize = 10_240
 
 export interface RawClientOptions {
   /** Maximum total backoff time of one call, in milliseconds. Default: 20,000. */
-  readonly budgetMs: number
+  readonly maxBackoffMs: number
   /** Timeout for one attempt, in milliseconds. Default: 30,000. */
   readonly timeoutMs: number
   /**
@@ -95,9 +95,9 @@ export interface RawClientOptions {
    */
   readonly rangeTimeoutMs: number
   /** Maximum number of concurrent requests per batch call. Default: 32. */
-  readonly maxParallelRequests: number
+  readonly maxConcurrentRequests: number
   /** Maximum number of keys per batch request. Default: 512. */
-  readonly maxBatchKeyCount: number
+  readonly maxBatchKeys: number
   /**
    * Soft limit on the size of keys and values per batchPut request. The pair that reaches the limit is still included.
    * Default: 16 KiB.
@@ -113,11 +113,11 @@ export interface RawClientOptions {
 
 /** client-go's values (`rawkv/rawkv.go`), except `maxConcurrentRequests`, which client-go does not have. */
 export const defaultRawClientOptions: RawClientOptions = {
-  budgetMs: 20_000,
+  maxBackoffMs: 20_000,
   timeoutMs: 30_000,
   rangeTimeoutMs: 60_000,
-  maxParallelRequests: 32,
-  maxBatchKeyCount: 512,
+  maxConcurrentRequests: 32,
+  maxBatchKeys: 512,
   maxBatchBytes: 16 * 1024,
   scanPageSize: 512,
   columnFamily: '',

@@ -1,19 +1,19 @@
-import { compareBytes, type Region } from '@stratakv/core'
+import { compareBytes, type KeyRange, type Region } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
-import { type ByteRange, keyAfter } from './bytes.ts'
+import { keyAfter } from './bytes.ts'
 import type { CallScope } from './call-scope.ts'
 import { contextFor, type ReadFrom } from './follower-reads.ts'
 import type { PageSize } from './page-size.ts'
-import { ownPairs, refuseText } from './raw-answers.ts'
 import type { KeyValue, RawChecksum, RawClientOptions } from './raw-options.ts'
+import { throwIfServerError, toOwnedPairs } from './raw-responses.ts'
 import type { RegionCommand, RegionRequests } from './region-requests.ts'
 import type { CallKind } from './user-calls.ts'
 
 export interface RawRangesDeps {
   readonly requests: RegionRequests
   /** Returns a message's bytes in a form that the caller may keep and modify, copying them if necessary. */
-  readonly own: (bytes: Uint8Array) => Uint8Array
+  readonly toOwned: (bytes: Uint8Array) => Uint8Array
 }
 
 export interface RawScan {
@@ -31,7 +31,7 @@ export interface RawPage {
   /** In the scan's order. May be empty although more pairs follow. */
   readonly pairs: readonly KeyValue[]
   /** The remaining range, or `undefined` if the scan is complete. */
-  readonly rest: ByteRange | undefined
+  readonly rest: KeyRange | undefined
 }
 
 /** Range commands on raw keys, executed region by region. */
@@ -51,7 +51,7 @@ export class RawRanges {
   }
 
   /** Reads one page: at most `maxCount` pairs from the beginning of `range` (from its end, in reverse), all in one region. */
-  async page(scope: CallScope, range: ByteRange, scan: RawScan, maxCount = Number.POSITIVE_INFINITY): Promise<RawPage> {
+  async page(scope: CallScope, range: KeyRange, scan: RawScan, maxCount = Number.POSITIVE_INFINITY): Promise<RawPage> {
     if (isEmpty(range)) return { pairs: [], rest: undefined }
     for (;;) {
       const region = await (scan.reverse
@@ -72,19 +72,19 @@ export class RawRanges {
       try {
         const response = await this.#deps.requests.callRegion(scope, this.#scan, region, request)
         if (response === 'moved') continue
-        const pairs = ownPairs(scan.kind, response.kvs, this.#deps.own)
-        scan.pageSize.came(pairs)
+        const pairs = toOwnedPairs(scan.kind, response.kvs, this.#deps.toOwned)
+        scan.pageSize.observe(pairs)
         return { pairs, rest: restAfter(region, range, pairs, limit, scan.reverse) }
       } catch (error) {
-        if (!scan.pageSize.shrinksFor(error, limit)) throw error
+        if (!scan.pageSize.shrinkOnError(error, limit)) throw error
       }
     }
   }
 
   /** At most `limit` pairs from the beginning of `range`. */
-  async scanUpTo(scope: CallScope, range: ByteRange, scan: RawScan, limit: number): Promise<KeyValue[]> {
+  async scanUpTo(scope: CallScope, range: KeyRange, scan: RawScan, limit: number): Promise<KeyValue[]> {
     const found: KeyValue[] = []
-    let rest: ByteRange | undefined = range
+    let rest: KeyRange | undefined = range
     while (rest !== undefined && found.length < limit) {
       const page: RawPage = await this.page(scope, rest, scan, limit - found.length)
       found.push(...page.pairs)
@@ -93,23 +93,23 @@ export class RawRanges {
     return found
   }
 
-  async deleteRange(scope: CallScope, kind: CallKind, range: ByteRange, cf: string): Promise<void> {
+  async deleteRange(scope: CallScope, kind: CallKind, range: KeyRange, cf: string): Promise<void> {
     await this.#walk(scope, range, async (region, { start: startKey, end: endKey }) => {
       const request = kvrpcpb.RawDeleteRangeRequest.create({ startKey, endKey, cf })
       const response = await this.#deps.requests.callRegion(scope, this.#deleteRange, region, request)
       if (response === 'moved') return 'moved'
-      refuseText(kind, response)
+      throwIfServerError(kind, response)
       return 'done'
     })
   }
 
-  async checksum(scope: CallScope, kind: CallKind, range: ByteRange): Promise<RawChecksum> {
+  async checksum(scope: CallScope, kind: CallKind, range: KeyRange): Promise<RawChecksum> {
     let sum: RawChecksum = { crc64Xor: 0n, pairCount: 0, totalBytes: 0 }
     await this.#walk(scope, range, async (region, { start: startKey, end: endKey }) => {
       const request = kvrpcpb.RawChecksumRequest.create({ ranges: [{ startKey, endKey }] })
       const response = await this.#deps.requests.callRegion(scope, this.#checksum, region, request)
       if (response === 'moved') return 'moved'
-      refuseText(kind, response)
+      throwIfServerError(kind, response)
       sum = {
         crc64Xor: sum.crc64Xor ^ response.checksum,
         pairCount: sum.pairCount + response.totalKvs,
@@ -123,24 +123,24 @@ export class RawRanges {
   /** Visits the regions of a range in order, each with its part of the range. A region that has moved is looked up again. */
   async #walk(
     scope: CallScope,
-    range: ByteRange,
-    visit: (region: Region, part: ByteRange) => Promise<'done' | 'moved'>,
+    range: KeyRange,
+    visit: (region: Region, part: KeyRange) => Promise<'done' | 'moved'>,
   ): Promise<void> {
-    let rest: ByteRange | undefined = isEmpty(range) ? undefined : range
+    let rest: KeyRange | undefined = isEmpty(range) ? undefined : range
     while (rest !== undefined) {
-      const region = await this.#deps.requests.locateOnwards(scope, rest.start, rest.end)
-      if ((await visit(region, within(region, rest))) === 'done') rest = behind(region, rest)
+      const region = await this.#deps.requests.locateWithPrefetch(scope, rest.start, rest.end)
+      if ((await visit(region, within(region, rest))) === 'done') rest = rangeAfter(region, rest)
     }
   }
 }
 
 /** True when the range cannot contain a key. An empty bound means no limit. */
-function isEmpty({ start, end }: ByteRange): boolean {
+function isEmpty({ start, end }: KeyRange): boolean {
   return end.length > 0 && compareBytes(start, end) >= 0
 }
 
 /** Clips a range to the region. */
-function within(region: Region, { start, end }: ByteRange): ByteRange {
+function within(region: Region, { start, end }: KeyRange): KeyRange {
   const endsInside = end.length > 0 && (region.endKey.length === 0 || compareBytes(end, region.endKey) <= 0)
   return {
     start: compareBytes(start, region.startKey) >= 0 ? start : region.startKey,
@@ -148,25 +148,25 @@ function within(region: Region, { start, end }: ByteRange): ByteRange {
   }
 }
 
-function behind(region: Region, range: ByteRange): ByteRange | undefined {
+function rangeAfter(region: Region, range: KeyRange): KeyRange | undefined {
   if (region.endKey.length === 0) return undefined
   const rest = { start: region.endKey, end: range.end }
   return isEmpty(rest) ? undefined : rest
 }
 
-function before(region: Region, range: ByteRange): ByteRange | undefined {
+function rangeBefore(region: Region, range: KeyRange): KeyRange | undefined {
   if (compareBytes(region.startKey, range.start) <= 0) return undefined
   return { start: range.start, end: region.startKey }
 }
 
 function restAfter(
   region: Region,
-  range: ByteRange,
+  range: KeyRange,
   pairs: readonly KeyValue[],
   limit: number,
   isReverse: boolean,
-): ByteRange | undefined {
-  if (pairs.length < limit) return isReverse ? before(region, range) : behind(region, range)
+): KeyRange | undefined {
+  if (pairs.length < limit) return isReverse ? rangeBefore(region, range) : rangeAfter(region, range)
   // Copy the key, because the caller may modify it during the scan.
   const lastKey = new Uint8Array(pairs[pairs.length - 1]!.key)
   // No key comes before the empty key. As an end, the empty key would mean "no limit".

@@ -4,11 +4,11 @@ import {
   ClosedError,
   type Counter,
   compareBytes,
-  fraction,
   type PlacementDriver,
   type Random,
   type Region,
   type RegionId,
+  randomFraction,
   type Telemetry,
   toHex,
 } from '@stratakv/core'
@@ -22,12 +22,12 @@ export interface RegionCacheDeps {
   readonly random: Random
   readonly telemetry: Telemetry
   /** Creates the cache entry for a region. */
-  readonly makeRoute: (region: Region, leader: Region['peers'][number] | undefined) => RegionRoute
+  readonly createRoute: (region: Region, leader: Region['peers'][number] | undefined) => RegionRoute
 }
 
 export interface RegionCacheOptions {
   /** Maximum number of cached regions. At the limit, the region that was loaded first is evicted. Default: 100,000. */
-  readonly maxRegionCount: number
+  readonly maxRegions: number
   /** A region that has not been used for this many milliseconds is reloaded. Default: 600,000. */
   readonly maxIdleMs: number
   /**
@@ -39,7 +39,7 @@ export interface RegionCacheOptions {
 
 /** The times are client-go's (`internal/locate/region_cache.go`). 100,000 regions are a large cluster and take about 50 MB. */
 export const defaultRegionCacheOptions: RegionCacheOptions = {
-  maxRegionCount: 100_000,
+  maxRegions: 100_000,
   maxIdleMs: 600_000,
   idleJitterMs: 60_000,
 }
@@ -83,7 +83,7 @@ export class RegionCache {
   /** The region that holds `key` (raw or encoded), if it is known and has not expired. */
   peek(key: Uint8Array): RegionRoute | undefined {
     const route = this.#sorted[this.#indexAt(key)]
-    if (route === undefined || !endsBehind(route, key)) return undefined
+    if (route === undefined || !endsAfter(route, key)) return undefined
     const now = this.#deps.clock.now()
     if (now > route.expiresAt) {
       this.invalidate(route)
@@ -105,12 +105,12 @@ export class RegionCache {
    */
   async load(scope: CallScope, key: Uint8Array): Promise<RegionRoute> {
     for (;;) {
-      scope.check()
+      scope.throwIfAborted()
       const cached = this.peek(key)
       if (cached !== undefined) return cached
       const running = this.#loads.find((load) => this.#inOneGap(load.key, key))
       try {
-        const route = await scope.within(running?.done ?? this.#ask(key))
+        const route = await scope.withinBudget(running?.done ?? this.#fetch(key))
         // A region that is older than a cached neighbor is not cached. It can still serve this call, because the store
         // corrects a stale route.
         if (route !== undefined && contains(route, key)) return route
@@ -131,7 +131,7 @@ export class RegionCache {
   async loadRange(scope: CallScope, start: Uint8Array, end: Uint8Array): Promise<void> {
     let routes: Awaited<ReturnType<PlacementDriver['regionsInRange']>>
     try {
-      routes = await scope.within(this.#deps.placementDriver.regionsInRange(start, end, maxRangeLoadCount))
+      routes = await scope.withinBudget(this.#deps.placementDriver.regionsInRange(start, end, maxRangeLoadCount))
     } catch (error) {
       if (error instanceof ClosedError || error instanceof CallAbortedError) throw error
       // Ignore the error. If it persists, the individual loads hit it again and back off.
@@ -139,7 +139,7 @@ export class RegionCache {
       return
     }
     this.#operations.add(1, 'scan_regions', 'ok')
-    for (const { region, leader } of routes) this.insert(this.#deps.makeRoute(region, leader))
+    for (const { region, leader } of routes) this.insert(this.#deps.createRoute(region, leader))
   }
 
   /** Caches a region unless a newer one is known. Returns the cached entry, or `route` itself if it was not cached. */
@@ -152,14 +152,14 @@ export class RegionCache {
       return known
     }
     const from = this.#indexAt(route.startKey)
-    let first = from >= 0 && endsBehind(this.#sorted[from]!, route.startKey) ? from : from + 1
+    let first = from >= 0 && endsAfter(this.#sorted[from]!, route.startKey) ? from : from + 1
     let end = first
     while (end < this.#sorted.length && startsBefore(this.#sorted[end]!, route.endKey)) {
       const other = this.#sorted[end]!
       if (other.id !== route.id && other.epoch.version > route.epoch.version) return route
       end++
     }
-    for (const gone of this.#sorted.splice(first, end - first)) this.#forget(gone)
+    for (const overlapped of this.#sorted.splice(first, end - first)) this.#unindex(overlapped)
     if (this.#byId.get(route.id) !== undefined) {
       // The region has moved to a range that does not overlap its old one.
       this.invalidate(this.#byId.get(route.id)!)
@@ -168,7 +168,7 @@ export class RegionCache {
     this.#sorted.splice(first, 0, route)
     this.#byId.set(route.id, route)
     route.expiresAt = this.#expiry(this.#deps.clock.now())
-    if (this.#sorted.length > this.#options.maxRegionCount) this.#evict()
+    if (this.#sorted.length > this.#options.maxRegions) this.#evict()
     return route
   }
 
@@ -181,10 +181,10 @@ export class RegionCache {
     const at = this.#indexAt(route.startKey)
     assert(this.#sorted[at] === route, 'a region indexed by ID must also be indexed by key')
     this.#sorted.splice(at, 1)
-    this.#forget(route)
+    this.#unindex(route)
   }
 
-  #forget(route: RegionRoute): void {
+  #unindex(route: RegionRoute): void {
     route.isCurrent = false
     this.#byId.delete(route.id)
   }
@@ -198,7 +198,7 @@ export class RegionCache {
   }
 
   #expiry(now: number): number {
-    return now + this.#options.maxIdleMs + fraction(this.#deps.random) * this.#options.idleJitterMs
+    return now + this.#options.maxIdleMs + randomFraction(this.#deps.random) * this.#options.idleJitterMs
   }
 
   /** Index of the last entry that starts at or before `key`; -1 when there is none. */
@@ -218,15 +218,15 @@ export class RegionCache {
     return this.#indexAt(left) === this.#indexAt(right)
   }
 
-  #ask(key: Uint8Array): Promise<RegionRoute | undefined> {
+  #fetch(key: Uint8Array): Promise<RegionRoute | undefined> {
     const load: RunningLoad = {
       key,
       done: this.#deps.placementDriver
         .regionByKey(key)
         .then(
-          (answer) => {
+          (found) => {
             this.#operations.add(1, 'get_region_when_miss', 'ok')
-            return answer && this.insert(this.#deps.makeRoute(answer.region, answer.leader))
+            return found && this.insert(this.#deps.createRoute(found.region, found.leader))
           },
           (error) => {
             this.#operations.add(1, 'get_region_when_miss', 'err')
@@ -240,7 +240,7 @@ export class RegionCache {
   }
 }
 
-function endsBehind(region: Region, key: Uint8Array): boolean {
+function endsAfter(region: Region, key: Uint8Array): boolean {
   return region.endKey.length === 0 || compareBytes(key, region.endKey) < 0
 }
 
@@ -249,7 +249,7 @@ function startsBefore(region: Region, end: Uint8Array): boolean {
 }
 
 function contains(region: Region, key: Uint8Array): boolean {
-  return compareBytes(region.startKey, key) <= 0 && endsBehind(region, key)
+  return compareBytes(region.startKey, key) <= 0 && endsAfter(region, key)
 }
 
 function isSame(left: Region, right: Region): boolean {

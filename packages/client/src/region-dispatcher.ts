@@ -17,9 +17,10 @@ import { regionFromMessage } from '@stratakv/proto'
 import type * as errorpb from '@stratakv/proto/errorpb'
 import type { CallScope } from './call-scope.ts'
 import { type CommandTransport, NotSentError } from './command-transport.ts'
-import { CallRefusedError, markUndetermined, RouteUnknownError } from './errors.ts'
-import { atLeader, FollowerReads, isForFollower } from './follower-reads.ts'
+import { CallRejectedError, markUndetermined, RouteUnknownError } from './errors.ts'
+import { FollowerReads, isForFollower, toLeaderRead } from './follower-reads.ts'
 import { RegionCache, type RegionCacheOptions } from './region-cache.ts'
+import { classifyRegionError, toRegionRejectedError, toRetryableRegionError } from './region-error-policy.ts'
 import { RegionLookup } from './region-lookup.ts'
 import type {
   RegionCommand,
@@ -30,7 +31,6 @@ import type {
   RegionResponse,
 } from './region-requests.ts'
 import { type ContextDefaults, RegionRoute } from './region-route.ts'
-import { judgeRegionError, refusal, regionErrorMet } from './region-verdict.ts'
 import { StoreCache, type StoreEntry } from './store-cache.ts'
 
 export interface RegionDispatcherDeps {
@@ -47,7 +47,7 @@ export interface RegionDispatcherOptions {
 }
 
 /** Non-retryable gRPC statuses. All others indicate a connection or server failure that may be transient. */
-export const finalStatuses: ReadonlySet<RpcStatusCode> = new Set([
+export const nonRetryableStatuses: ReadonlySet<RpcStatusCode> = new Set([
   rpcStatus.invalidArgument,
   rpcStatus.notFound,
   rpcStatus.failedPrecondition,
@@ -68,7 +68,7 @@ type Next = 'again' | 'moved'
 
 /** State of one request over all its attempts. */
 interface Attempts {
-  tryCount: number
+  attemptCount: number
   /**
    * Number of NotLeader errors so far. Only the first is retried without backoff, because two peers may point at each
    * other.
@@ -81,7 +81,7 @@ interface Attempts {
    * True after an attempt without a response. Later attempts are sent as unary calls, so that a request that broke a
    * shared stream cannot do so again.
    */
-  wasLost: boolean
+  hadNoResponse: boolean
 }
 
 /**
@@ -94,20 +94,20 @@ export class RegionDispatcher implements RegionRequests {
   readonly #cache: RegionCache
   readonly #lookup: RegionLookup
   readonly #followers: FollowerReads
-  readonly #makeRoute: (region: Region, leader: Region['peers'][number] | undefined) => RegionRoute
+  readonly #createRoute: (region: Region, leader: Region['peers'][number] | undefined) => RegionRoute
   readonly #regionErrors: Counter
   readonly #rpcErrors: Counter
 
   constructor(deps: RegionDispatcherDeps, options: RegionDispatcherOptions) {
     this.#transport = deps.transport
     this.#stores = new StoreCache(deps.placementDriver)
-    this.#makeRoute = (region, leader) => new RegionRoute(region, leader, this.#stores, options.context)
-    this.#cache = new RegionCache({ ...deps, makeRoute: this.#makeRoute }, options.cache)
+    this.#createRoute = (region, leader) => new RegionRoute(region, leader, this.#stores, options.context)
+    this.#cache = new RegionCache({ ...deps, createRoute: this.#createRoute }, options.cache)
     this.#lookup = new RegionLookup(this.#cache)
     this.#followers = new FollowerReads({
       ...deps,
       stores: this.#stores,
-      onRegionError: (error) => this.#regionErrors.add(1, judgeRegionError(error).label),
+      onRegionError: (error) => this.#regionErrors.add(1, classifyRegionError(error).label),
     })
     this.#regionErrors = deps.telemetry.counter({
       name: 'tikv_client_region_err_total',
@@ -127,12 +127,12 @@ export class RegionDispatcher implements RegionRequests {
     key: Uint8Array,
     request: Req,
   ): MaybePromise<Res> {
-    scope.check()
+    scope.throwIfAborted()
     if (isForFollower(request)) return this.#callKeyAtFollower(scope, command, key, request)
     const route = this.#cache.peek(key)
-    if (route?.store.address === undefined) return this.#callWhereverKeyIs(scope, command, key, request, route)
+    if (route?.store.address === undefined) return this.#callKeyWithRetry(scope, command, key, request, route)
     return this.#try(scope, command, route, request, (outcome) =>
-      this.#callWhereverKeyIs(scope, command, key, request, route, outcome),
+      this.#callKeyWithRetry(scope, command, key, request, route, outcome),
     )
   }
 
@@ -142,7 +142,7 @@ export class RegionDispatcher implements RegionRequests {
     region: Region,
     request: Req,
   ): MaybePromise<Res | RegionMoved> {
-    scope.check()
+    scope.throwIfAborted()
     assert(region instanceof RegionRoute, 'the region must come from locate or groupByRegion')
     if (!region.isCurrent) return 'moved'
     if (isForFollower(request)) return this.#callRegionAtFollower(scope, command, region, request)
@@ -157,8 +157,8 @@ export class RegionDispatcher implements RegionRequests {
     return this.#lookup.locate(scope, key)
   }
 
-  locateOnwards(scope: CallScope, key: Uint8Array, end: Uint8Array): MaybePromise<Region> {
-    return this.#lookup.locateOnwards(scope, key, end)
+  locateWithPrefetch(scope: CallScope, key: Uint8Array, end: Uint8Array): MaybePromise<Region> {
+    return this.#lookup.locateWithPrefetch(scope, key, end)
   }
 
   locateBefore(scope: CallScope, end: Uint8Array): MaybePromise<Region> {
@@ -176,7 +176,7 @@ export class RegionDispatcher implements RegionRequests {
     request: Req,
   ): Promise<Res> {
     const found = await this.#followers.try(scope, command, await this.locate(scope, key), request)
-    return found ?? this.callKey(scope, command, key, atLeader(request))
+    return found ?? this.callKey(scope, command, key, toLeaderRead(request))
   }
 
   async #callRegionAtFollower<Req extends RegionRequest, Res extends RegionResponse>(
@@ -186,7 +186,7 @@ export class RegionDispatcher implements RegionRequests {
     request: Req,
   ): Promise<Res | RegionMoved> {
     const found = await this.#followers.try(scope, command, route, request)
-    return found ?? this.callRegion(scope, command, route, atLeader(request))
+    return found ?? this.callRegion(scope, command, route, toLeaderRead(request))
   }
 
   /** Makes one attempt. A successful response is returned directly, and any other outcome is passed to `recover`. */
@@ -199,22 +199,22 @@ export class RegionDispatcher implements RegionRequests {
   ): MaybePromise<Res | End> {
     const { timeoutMs } = command
     request.context =
-      request.context === undefined ? route.context(timeoutMs) : route.contextOver(request.context, timeoutMs)
+      request.context === undefined ? route.context(timeoutMs) : route.buildContext(request.context, timeoutMs)
     const { store } = route
-    let answer: MaybePromise<Res>
+    let result: MaybePromise<Res>
     try {
-      answer = this.#transport.send(store.address!, command, request, scope.signal)
+      result = this.#transport.send(store.address!, command, request, scope.signal)
     } catch (error) {
       return recover({ store, error })
     }
-    if (!isPromise(answer)) return answer.regionError === undefined ? answer : recover({ store, response: answer })
-    return answer.then<Res | End, End>(
+    if (!isPromise(result)) return result.regionError === undefined ? result : recover({ store, response: result })
+    return result.then<Res | End, End>(
       (response) => (response.regionError === undefined ? response : recover({ store, response })),
       (error: unknown) => recover({ store, error }),
     )
   }
 
-  async #callWhereverKeyIs<Req extends RegionRequest, Res extends RegionResponse>(
+  async #callKeyWithRetry<Req extends RegionRequest, Res extends RegionResponse>(
     scope: CallScope,
     command: RegionCommand<Req, Res>,
     key: Uint8Array,
@@ -236,8 +236,8 @@ export class RegionDispatcher implements RegionRequests {
         }
         attempts.failedPeerCount = 0
       }
-      const answer = await this.#callOneRegion(scope, command, route, request, attempts, outcome)
-      if (answer !== 'moved') return answer
+      const result = await this.#callOneRegion(scope, command, route, request, attempts, outcome)
+      if (result !== 'moved') return result
       outcome = undefined
       route = undefined
     }
@@ -256,7 +256,7 @@ export class RegionDispatcher implements RegionRequests {
       let last = outcome
       for (;;) {
         if (last !== undefined) {
-          attempts.tryCount++
+          attempts.attemptCount++
           if ('response' in last && last.response.regionError === undefined) return last.response
           const next =
             'response' in last
@@ -270,7 +270,7 @@ export class RegionDispatcher implements RegionRequests {
           await scope.backoff('region-miss', new RouteUnknownError(`address of store ${route.store.id}`))
           return 'moved'
         }
-        scope.check()
+        scope.throwIfAborted()
         last = await this.#retry(scope, command, route, address, request, attempts)
       }
     } catch (error) {
@@ -288,11 +288,11 @@ export class RegionDispatcher implements RegionRequests {
     attempts: Attempts,
   ): Promise<Outcome<Res>> {
     // Copy the context, because an earlier attempt may still be in flight and a sent message must not be modified.
-    const context = route.contextOver(request.context, command.timeoutMs)
-    context.isRetryRequest = attempts.tryCount > 0
+    const context = route.buildContext(request.context, command.timeoutMs)
+    context.isRetryRequest = attempts.attemptCount > 0
     const { store } = route
     const { method, timeoutMs } = command
-    const sent = attempts.wasLost ? { method, timeoutMs } : command
+    const sent = attempts.hadNoResponse ? { method, timeoutMs } : command
     try {
       const response = await this.#transport.send(address, sent, { ...request, context }, scope.signal)
       return { store, response }
@@ -308,27 +308,27 @@ export class RegionDispatcher implements RegionRequests {
     error: errorpb.Error,
     attempts: Attempts,
   ): Promise<Next> {
-    const verdict = judgeRegionError(error)
-    this.#regionErrors.add(1, verdict.label)
-    if (verdict.isUndetermined) this.#noteUndetermined(scope, attempts)
-    const met = regionErrorMet(error, verdict.label, route.id)
-    switch (verdict.action) {
+    const policy = classifyRegionError(error)
+    this.#regionErrors.add(1, policy.label)
+    if (policy.isUndetermined) this.#recordUndetermined(scope, attempts)
+    const cause = toRetryableRegionError(error, policy.label, route.id)
+    switch (policy.action) {
       case 'fail':
-        throw refusal(error, route.id)
+        throw toRegionRejectedError(error, route.id)
       case 'follow-leader':
-        if (!route.followLeader(leaderOf(error))) {
+        if (!route.switchLeader(leaderOf(error))) {
           this.#cache.invalidate(route)
         } else if (attempts.notLeaderCount++ === 0) {
           return 'again'
         }
         break
       case 'next-peer':
-        this.#giveUpPeer(route, store, attempts)
+        this.#onPeerFailed(route, store, attempts)
         break
       case 'update-cache':
-        return this.#adopt(scope, route, store, error.epochNotMatch!, met)
+        return this.#onEpochNotMatch(scope, route, store, error.epochNotMatch!, cause)
       case 'relocate-store':
-        this.#stores.doubt(store)
+        this.#stores.invalidate(store)
         this.#cache.invalidate(route)
         break
       case 'relocate':
@@ -337,17 +337,17 @@ export class RegionDispatcher implements RegionRequests {
       case 'again':
         break
     }
-    await scope.backoff(verdict.backoff, met, met.retryAfterMs)
+    await scope.backoff(policy.backoff, cause, cause.retryAfterMs)
     return route.isCurrent ? 'again' : 'moved'
   }
 
   /** Replaces the stale region with the current regions reported by the store. */
-  async #adopt(
+  async #onEpochNotMatch(
     scope: CallScope,
     route: RegionRoute,
     store: StoreEntry,
     error: errorpb.EpochNotMatch,
-    met: Error,
+    cause: Error,
   ): Promise<Next> {
     const regions = error.currentRegions.map(regionFromMessage)
     const isBehind = regions.some(
@@ -358,13 +358,13 @@ export class RegionDispatcher implements RegionRequests {
     if (!isBehind) {
       this.#cache.invalidate(route)
       for (const region of regions) {
-        const known = this.#makeRoute(region, undefined)
+        const known = this.#createRoute(region, undefined)
         // The store reports these regions because it is, or recently was, their leader.
-        known.followStore(store)
+        known.switchLeaderToStore(store)
         this.#cache.insert(known)
       }
     }
-    await scope.backoff('region-miss', met)
+    await scope.backoff('region-miss', cause)
     return route.isCurrent ? 'again' : 'moved'
   }
 
@@ -378,23 +378,23 @@ export class RegionDispatcher implements RegionRequests {
   ): Promise<Next> {
     if (error instanceof NotSentError) {
       this.#rpcErrors.add(1, 'notSent')
-      scope.check()
+      scope.throwIfAborted()
       await scope.backoff('tikv-rpc', error)
       return route.isCurrent ? 'again' : 'moved'
     }
     if (!(error instanceof RpcStatusError)) throw error
     this.#rpcErrors.add(1, statusName(error.status))
-    if (finalStatuses.has(error.status)) {
-      throw new CallRefusedError(store.address ?? `store ${store.id}`, command.method.path, error)
+    if (nonRetryableStatuses.has(error.status)) {
+      throw new CallRejectedError(store.address ?? `store ${store.id}`, command.method.path, error)
     }
-    this.#noteUndetermined(scope, attempts)
-    attempts.wasLost = true
-    scope.check()
+    this.#recordUndetermined(scope, attempts)
+    attempts.hadNoResponse = true
+    scope.throwIfAborted()
     if (this.#transport.isClosed) throw new ClosedError('client')
     // The store may have restarted at a different address.
-    if (error.status === rpcStatus.unavailable) this.#stores.doubt(store)
+    if (error.status === rpcStatus.unavailable) this.#stores.invalidate(store)
     // Another peer may be the leader by now.
-    this.#giveUpPeer(route, store, attempts)
+    this.#onPeerFailed(route, store, attempts)
     await scope.backoff('tikv-rpc', error)
     return route.isCurrent ? 'again' : 'moved'
   }
@@ -403,20 +403,20 @@ export class RegionDispatcher implements RegionRequests {
    * Switches to the next peer, or invalidates the region once all peers have failed. If another call has already
    * switched the shared route to a different store, the route is left unchanged.
    */
-  #giveUpPeer(route: RegionRoute, store: StoreEntry, attempts: Attempts): void {
+  #onPeerFailed(route: RegionRoute, store: StoreEntry, attempts: Attempts): void {
     attempts.failedPeerCount++
     if (attempts.failedPeerCount >= route.candidateCount) this.#cache.invalidate(route)
     else if (route.store === store) route.tryNextPeer()
   }
 
-  #noteUndetermined(scope: CallScope, attempts: Attempts): void {
+  #recordUndetermined(scope: CallScope, attempts: Attempts): void {
     attempts.isUndetermined = true
-    scope.noteUndetermined()
+    scope.recordUndetermined()
   }
 }
 
 function newAttempts(): Attempts {
-  return { tryCount: 0, notLeaderCount: 0, failedPeerCount: 0, isUndetermined: false, wasLost: false }
+  return { attemptCount: 0, notLeaderCount: 0, failedPeerCount: 0, isUndetermined: false, hadNoResponse: false }
 }
 
 function leaderOf(error: errorpb.Error): Region['peers'][number] {

@@ -18,7 +18,7 @@ export class RegionLookup {
   }
 
   /** Like `locate`, but on a cache miss also prefetches the following regions up to `end`. */
-  locateOnwards(scope: CallScope, key: Uint8Array, end: Uint8Array): MaybePromise<RegionRoute> {
+  locateWithPrefetch(scope: CallScope, key: Uint8Array, end: Uint8Array): MaybePromise<RegionRoute> {
     return (
       this.#cache.peek(key) ?? this.#cache.loadRange(scope, key, end).then(async () => await this.locate(scope, key))
     )

@@ -39,7 +39,7 @@ export type RegionMoved = 'moved'
  * The callee takes ownership of a request: it may replace `context`, and the caller must not modify the rest until the
  * call completes.
  *
- * @throws BackoffExhaustedError, CallAbortedError, CallRefusedError, RegionRefusedError, ClosedError. If
+ * @throws BackoffExhaustedError, CallAbortedError, CallRejectedError, RegionRejectedError, ClosedError. If
  * `isUndetermined` is set on a ClientError, an attempt got no response but may have been executed.
  */
 export interface RegionRequests {
@@ -63,7 +63,7 @@ export interface RegionRequests {
   /** Returns the region that holds a raw or encoded key, according to the cache or PD. */
   locate(scope: CallScope, key: Uint8Array): MaybePromise<Region>
   /** Like `locate`, but prefetches the following regions up to `end` in one PD request. An empty `end` is unbounded. */
-  locateOnwards(scope: CallScope, key: Uint8Array, end: Uint8Array): MaybePromise<Region>
+  locateWithPrefetch(scope: CallScope, key: Uint8Array, end: Uint8Array): MaybePromise<Region>
   /**
    * Returns the region that holds the last keys before `end` (raw or encoded), for reverse scans. An empty `end` is
    * unbounded.

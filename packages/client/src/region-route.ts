@@ -58,12 +58,12 @@ export class RegionRoute implements Region {
 
   /** Returns the context for requests without one. They can share it, because sent messages are never modified. */
   context(timeoutMs: number): Context {
-    if (this.#context?.maxExecutionDurationMs !== timeoutMs) this.#context = this.contextOver(undefined, timeoutMs)
+    if (this.#context?.maxExecutionDurationMs !== timeoutMs) this.#context = this.buildContext(undefined, timeoutMs)
     return this.#context!
   }
 
   /** Creates a context from the request options in `given`, plus the routing fields and the timeout. */
-  contextOver(given: Context | undefined, timeoutMs: number, peer = this.#target): Context {
+  buildContext(given: Context | undefined, timeoutMs: number, peer = this.#target): Context {
     return {
       ...(given ?? Context.create()),
       ...this.#defaults,
@@ -75,26 +75,26 @@ export class RegionRoute implements Region {
   }
 
   /** Sends requests to `peer` from now on. Returns false if the region has no such voter. */
-  followLeader(peer: Peer): boolean {
+  switchLeader(peer: Peer): boolean {
     const known = this.#candidates.find((candidate) => candidate.id === peer.id)
     if (known === undefined) return false
-    this.#aimAt(known)
+    this.#setTarget(known)
     return true
   }
 
   /** Like `switchLeader`, when only the leader's store is known. */
-  followStore(store: StoreEntry): void {
+  switchLeaderToStore(store: StoreEntry): void {
     const known = this.#candidates.find((candidate) => candidate.storeId === store.id)
-    if (known !== undefined) this.#aimAt(known)
+    if (known !== undefined) this.#setTarget(known)
   }
 
   /** Switches to the next peer, round-robin. */
   tryNextPeer(): void {
     const at = this.#candidates.indexOf(this.#target)
-    this.#aimAt(this.#candidates[(at + 1) % this.#candidates.length] ?? noPeer)
+    this.#setTarget(this.#candidates[(at + 1) % this.#candidates.length] ?? noPeer)
   }
 
-  #aimAt(peer: Peer): void {
+  #setTarget(peer: Peer): void {
     this.#target = peer
     this.#store = this.#stores.entry(peer.storeId)
     this.#context = undefined

@@ -1,5 +1,5 @@
 import type { PlacementDriver, StoreId } from '@stratakv/core'
-import { askUntilAnswered, type CallScope } from './call-scope.ts'
+import { type CallScope, retryPdRequest } from './call-scope.ts'
 import { RouteUnknownError } from './errors.ts'
 
 /** A cached store, shared by all regions that have a peer on it. */
@@ -29,7 +29,7 @@ export class StoreCache {
   }
 
   /** Clears the address, because the store may have moved. It is looked up again before the next use. */
-  doubt(entry: StoreEntry): void {
+  invalidate(entry: StoreEntry): void {
     entry.address = undefined
   }
 
@@ -39,11 +39,11 @@ export class StoreCache {
    * @throws BackoffExhaustedError, CallAbortedError
    */
   load(scope: CallScope, entry: StoreEntry): Promise<string | undefined> {
-    const failed = (cause: unknown) => new RouteUnknownError(`address of store ${entry.id}`, { cause })
-    return askUntilAnswered(scope, () => this.#ask(entry), failed)
+    const wrapError = (cause: unknown) => new RouteUnknownError(`address of store ${entry.id}`, { cause })
+    return retryPdRequest(scope, () => this.#fetch(entry), wrapError)
   }
 
-  #ask(entry: StoreEntry): Promise<string | undefined> {
+  #fetch(entry: StoreEntry): Promise<string | undefined> {
     const running = this.#loads.get(entry.id)
     if (running !== undefined) return running
     const load = this.#placementDriver

@@ -38,7 +38,7 @@ export class UserCalls {
   /** Never throws: errors of `body` become rejections. */
   run<T>(
     kind: CallKind,
-    budgetMs: number,
+    maxBackoffMs: number,
     signal: AbortSignal | undefined,
     body: (scope: CallScope) => MaybePromise<T>,
   ): Promise<T> {
@@ -46,7 +46,7 @@ export class UserCalls {
     const { clock, telemetry, scopes } = this.#deps
     const span = telemetry.span(kind.name)
     const startedAt = clock.now()
-    const scope = scopes.open({ budgetMs, signal })
+    const scope = scopes.open({ maxBackoffMs, signal })
     const succeed = (value: T): T => {
       this.#seconds.observe((clock.now() - startedAt) / 1000, kind.name)
       span.end()
@@ -54,13 +54,13 @@ export class UserCalls {
     }
     const fail = (error: unknown): never => {
       this.#seconds.observe((clock.now() - startedAt) / 1000, kind.name)
-      const told = kind.isWrite && scope.undeterminedCount > 0 ? asUndetermined(kind, error) : error
-      span.end(told)
-      throw told
+      const reported = kind.isWrite && scope.undeterminedCount > 0 ? asUndetermined(kind, error) : error
+      span.end(reported)
+      throw reported
     }
     try {
-      const answer = body(scope)
-      return isPromise(answer) ? answer.then(succeed, fail) : Promise.resolve(succeed(answer))
+      const result = body(scope)
+      return isPromise(result) ? result.then(succeed, fail) : Promise.resolve(succeed(result))
     } catch (error) {
       return Promise.resolve(error).then(fail)
     }

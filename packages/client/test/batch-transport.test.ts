@@ -52,7 +52,7 @@ class ScriptedStream implements RpcCallStream<BatchCommandsRequest, BatchCommand
     this.#end(error)
   }
   /** Responds to these requests, with each key as its own value. */
-  answer(ids: readonly number[]): void {
+  respond(ids: readonly number[]): void {
     const requests = new Map(
       this.written.flatMap((message) => message.requestIds.map((id, index) => [id, message.requests[index]!] as const)),
     )
@@ -74,7 +74,7 @@ function start(options: Partial<BatchTransportOptions> = {}) {
   const direct: string[] = []
   const clock = simulatedClock()
   const rpc: Rpc = {
-    supports: { batchingPays: true },
+    supports: { prefersBatching: true },
     unary: <Req, Res>(_address: string, _method: MethodDefinition<Req, Res>, request: Req): MaybePromise<Res> => {
       const { key } = request as RawGetRequest
       direct.push(Buffer.from(key).toString())
@@ -115,38 +115,38 @@ describe('batch transport', () => {
     await settled()
     const [stream] = streams
     expect(stream!.written.map(({ requestIds }) => requestIds)).toEqual([[1, 2, 3], [4]])
-    stream!.answer([4, 2])
-    stream!.answer([1, 3])
+    stream!.respond([4, 2])
+    stream!.respond([1, 3])
     expect(await Promise.all([...first, lone])).toEqual(['a', 'b', 'c', 'd'])
     expect(streams.length).toBe(1)
     clock.assertIdle()
   })
 
   it('respects maxBatchSize and maxInFlight', async () => {
-    const { send, streams } = start({ maxBatchCount: 3, maxInFlight: 5 })
+    const { send, streams } = start({ maxBatchSize: 3, maxInFlight: 5 })
     const all = Array.from({ length: 9 }, (_, index) => send(String(index)))
     await settled()
     const [stream] = streams
     const sent = () => stream!.written.map(({ requestIds }) => requestIds.length)
     expect(sent()).toEqual([3, 2])
-    stream!.answer([2])
+    stream!.respond([2])
     await settled()
     expect(sent()).toEqual([3, 2, 1])
-    stream!.answer([1, 3, 4, 5, 6])
+    stream!.respond([1, 3, 4, 5, 6])
     await settled()
     expect(sent()).toEqual([3, 2, 1, 3])
-    stream!.answer([7, 8, 9])
+    stream!.respond([7, 8, 9])
     expect(await Promise.all(all)).toEqual(['0', '1', '2', '3', '4', '5', '6', '7', '8'])
   })
 
   it('falls back to unary calls when the queue is full', async () => {
-    const { send, streams, direct } = start({ maxInFlight: 1, maxWaiting: 2 })
+    const { send, streams, direct } = start({ maxInFlight: 1, maxQueueSize: 2 })
     const all = ['a', 'b', 'c', 'd', 'e'].map((key) => send(key))
     await settled()
     expect(direct).toEqual(['c', 'd', 'e'])
-    streams[0]!.answer([1])
+    streams[0]!.respond([1])
     await settled()
-    streams[0]!.answer([2])
+    streams[0]!.respond([2])
     expect(await Promise.all(all)).toEqual(['a', 'b', 'c', 'd', 'e'])
   })
 
@@ -162,7 +162,7 @@ describe('batch transport', () => {
     expect(streams[0]!.written.length).toBe(2)
     streams[0]!.drain()
     expect(streams[0]!.written.length).toBe(3)
-    streams[0]!.answer([1, 2, 3])
+    streams[0]!.respond([1, 2, 3])
     expect(await Promise.all([a, b, c])).toEqual(['a', 'b', 'c'])
   })
 
@@ -186,7 +186,7 @@ describe('batch transport', () => {
     expect(await sent).toMatchObject({ status: rpcStatus.cancelled })
     await settled()
     // The response to the cancelled command is ignored, and its slot is freed.
-    streams[0]!.answer([1, 2])
+    streams[0]!.respond([1, 2])
     expect(await other).toBe('c')
     expect(streams[0]!.written.length).toBe(2)
     clock.assertIdle()
@@ -206,7 +206,7 @@ describe('batch transport', () => {
     expect(streams[0]!.written.length).toBe(2)
     await clock.advance(400)
     expect(await waiting).toMatchObject({ status: rpcStatus.deadlineExceeded })
-    streams[0]!.answer([3])
+    streams[0]!.respond([3])
     expect(await late).toBe('c')
     clock.assertIdle()
   })
@@ -244,13 +244,13 @@ describe('batch transport', () => {
     await clock.advance(1)
     const good = send('f')
     await settled()
-    streams[2]!.answer([3])
+    streams[2]!.respond([3])
     expect(await good).toBe('f')
     streams[2]!.fail(undefined)
     await clock.advance(100)
     const last = send('g')
     await settled()
-    streams[3]!.answer([4])
+    streams[3]!.respond([4])
     expect(await last).toBe('g')
     clock.assertIdle()
   })
@@ -259,7 +259,7 @@ describe('batch transport', () => {
     const { send, streams, clock } = start()
     const first = send('a')
     await settled()
-    streams[0]!.answer([1])
+    streams[0]!.respond([1])
     await first
     streams[0]!.isOpenForMore = false
     const broken = failure(send('b'))
@@ -269,7 +269,7 @@ describe('batch transport', () => {
     await clock.advance(100)
     const next = send('c')
     await settled()
-    streams[1]!.answer([3])
+    streams[1]!.respond([3])
     expect(await next).toBe('c')
   })
 
@@ -287,7 +287,7 @@ describe('batch transport', () => {
     const command = { ...get, batchName: 'rawPut' } as const
     const call = failure(Promise.resolve(transport.send('store:1', command, RawGetRequest.create(), undefined)))
     await settled()
-    streams[0]!.answer([1])
+    streams[0]!.respond([1])
     expect(await call).toMatchObject({ status: rpcStatus.unimplemented })
   })
 

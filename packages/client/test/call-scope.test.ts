@@ -2,10 +2,10 @@ import { noTelemetry, seededRandom } from '@stratakv/core'
 import { settled, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { type BackoffKind, backoffCurves, backoffMs } from '../src/backoff-curve.ts'
-import { askUntilAnswered, CallScopes } from '../src/call-scope.ts'
+import { CallScopes, retryPdRequest } from '../src/call-scope.ts'
 import { BackoffExhaustedError, CallAbortedError } from '../src/errors.ts'
 
-function start(budgetMs: number) {
+function start(maxBackoffMs: number) {
   const clock = simulatedClock()
   const random = seededRandom(1)
   const observed: [number, string | undefined][] = []
@@ -14,7 +14,7 @@ function start(budgetMs: number) {
     histogram: () => ({ observe: (value: number, type?: string) => void observed.push([value, type]) }),
   }
   const scopes = new CallScopes({ clock, random, telemetry })
-  return { clock, observed, scopes, scope: scopes.open({ budgetMs }) }
+  return { clock, observed, scopes, scope: scopes.open({ maxBackoffMs }) }
 }
 
 it('allows any number of calls to share a signal without a listener leak warning', async () => {
@@ -23,7 +23,7 @@ it('allows any number of calls to share a signal without a listener leak warning
   const warnings: Error[] = []
   const keep = (warning: Error) => warnings.push(warning)
   process.on('warning', keep)
-  scopes.open({ budgetMs: 1, signal })
+  scopes.open({ maxBackoffMs: 1, signal })
   for (let call = 0; call < 20; call++) signal.addEventListener('abort', () => call)
   await settled()
   process.off('warning', keep)
@@ -83,7 +83,9 @@ describe('call scope', () => {
     ])
     expect(error.history.map(({ kind, waitMs }) => [kind, waitMs])[1]).toEqual(['stale-command', 2])
     expect(error.cause).toBe(last)
-    expect(error.message).toBe('retries exhausted after 25 ms of backoff (region-miss 4x, stale-command 1x); last error: last')
+    expect(error.message).toBe(
+      'retries exhausted after 25 ms of backoff (region-miss 4x, stale-command 1x); last error: last',
+    )
   })
 
   it('backs off for as long as a store requests, plus jitter', async () => {
@@ -122,24 +124,25 @@ describe('call scope', () => {
     }
     expect(clock.now()).toBe(2 + 2 * 8)
     await clock.settle(scope.backoff('region-miss', new Error('e')), 100)
-    left.noteUndetermined()
+    left.recordUndetermined()
     expect([left, right, scope].map((one) => one.undeterminedCount)).toEqual([1, 0, 1])
   })
   it('counts time spent waiting for PD against the budget', async () => {
     const { clock, scope } = start(20_000)
     // The PD client retries internally for 10 s before it fails.
-    const ask = () => new Promise<never>((_, reject) => clock.after(10_000, () => reject(new Error('nobody there'))))
-    const asked = failure(askUntilAnswered(scope, ask, (cause) => new Error('no timestamp', { cause })))
-    expect(await clock.settle(asked, 20_000)).toBeInstanceOf(BackoffExhaustedError)
+    const request = () =>
+      new Promise<never>((_, reject) => clock.after(10_000, () => reject(new Error('PD is unreachable'))))
+    const pending = failure(retryPdRequest(scope, request, (cause) => new Error('no timestamp', { cause })))
+    expect(await clock.settle(pending, 20_000)).toBeInstanceOf(BackoffExhaustedError)
     expect(clock.now()).toBe(20_000)
   })
 
   it('stops waiting for PD when the signal is aborted', async () => {
     const { scopes } = start(0)
     const caller = new AbortController()
-    const scope = scopes.open({ budgetMs: 20_000, signal: caller.signal })
-    const asked = failure(scope.within(new Promise(() => {})))
+    const scope = scopes.open({ maxBackoffMs: 20_000, signal: caller.signal })
+    const pending = failure(scope.withinBudget(new Promise(() => {})))
     caller.abort()
-    expect(await asked).toBeInstanceOf(CallAbortedError)
+    expect(await pending).toBeInstanceOf(CallAbortedError)
   })
 })

@@ -6,8 +6,8 @@ import { encodeBytes } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
 import { rawClientCases } from '../compliance/index.ts'
 import { createClient, findKeyspace, InvalidArgumentError, ProtocolViolationError } from '../src/index.ts'
-import { stripPair } from '../src/keyspace/answer-keys.ts'
 import { KeyspaceKeys } from '../src/keyspace/keyspace-keys.ts'
+import { stripPair } from '../src/keyspace/response-keys.ts'
 import { ScriptedCluster } from './support/scripted-cluster.ts'
 
 const utf8 = new TextEncoder()
@@ -104,15 +104,15 @@ describe('clients of a keyspace', () => {
 
   it('have no column families', async () => {
     const { clients } = start()
-    const refused = await clients[0]!.raw.put('k', 'v', { columnFamily: 'default' }).catch((error: unknown) => error)
-    expect(refused).toBeInstanceOf(InvalidArgumentError)
-    expect((refused as Error).message).toContain('API V2')
+    const rejected = await clients[0]!.raw.put('k', 'v', { columnFamily: 'default' }).catch((error: unknown) => error)
+    expect(rejected).toBeInstanceOf(InvalidArgumentError)
+    expect((rejected as Error).message).toContain('API V2')
   })
 })
 
 describe('the keys of a keyspace', () => {
   const keys = new KeyspaceKeys('txn', 5)
-  const border = (id: number) => encodeBytes(keyspacePrefix('txn', id))
+  const boundary = (id: number) => encodeBytes(keyspacePrefix('txn', id))
 
   it('are unbounded where a region extends beyond the keyspace', () => {
     const region = { id: 1, epoch: { confVer: 1, version: 1 }, peers: [] }
@@ -121,10 +121,10 @@ describe('the keys of a keyspace', () => {
     const cut = encodeBytes(keyspaceKey('txn', 5, utf8.encode('key of user')))
     for (const [startKey, endKey, expected] of [
       [empty, empty, [empty, empty]],
-      [border(5), border(6), [empty, empty]],
-      [border(4), border(9), [empty, empty]],
-      [cut, border(6), [inner, empty]],
-      [border(5), cut, [empty, inner]],
+      [boundary(5), boundary(6), [empty, empty]],
+      [boundary(4), boundary(9), [empty, empty]],
+      [cut, boundary(6), [inner, empty]],
+      [boundary(5), cut, [empty, inner]],
     ] as const) {
       const part = keys.within({ ...region, startKey, endKey })
       expect([part.startKey, part.endKey]).toEqual(expected)

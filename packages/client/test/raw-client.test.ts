@@ -1,4 +1,4 @@
-import { below, noTelemetry, RpcStatusError, rpcStatus, type Telemetry } from '@stratakv/core'
+import { noTelemetry, RpcStatusError, randomBelow, rpcStatus, type Telemetry } from '@stratakv/core'
 import * as errorpb from '@stratakv/proto/errorpb'
 import { forSeeds, type SeededRandom, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -18,7 +18,7 @@ function start(storeCount: number) {
 }
 
 function letter(random: SeededRandom): string {
-  return String.fromCharCode(97 + below(random, 26))
+  return String.fromCharCode(97 + randomBelow(random, 26))
 }
 
 function keyOf(random: SeededRandom): string {
@@ -48,13 +48,13 @@ describe('raw client on regions that split, merge and move', () => {
   it('agrees with a map', async () => {
     await forSeeds(60, async (_seed, random) => {
       const { cluster, clock, client } = start(3)
-      cluster.isSlow = below(random, 2) === 0
-      const twin = new Map<string, string>()
+      cluster.isSlow = randomBelow(random, 2) === 0
+      const reference = new Map<string, string>()
       const { raw } = client
 
       const disturb = () => {
         const key = utf8.encode(keyOf(random))
-        switch (below(random, 7)) {
+        switch (randomBelow(random, 7)) {
           case 0:
           case 1:
             return cluster.split(key)
@@ -62,14 +62,14 @@ describe('raw client on regions that split, merge and move', () => {
             return cluster.merge(key)
           case 3: {
             const { peers } = cluster.regionOf(key)
-            return cluster.transferLeader(key, peers[below(random, peers.length)]!.storeId)
+            return cluster.transferLeader(key, peers[randomBelow(random, peers.length)]!.storeId)
           }
           case 4:
             return void cluster.script.push(new RpcStatusError(rpcStatus.unavailable, 'broken'))
           case 5:
-            return void cluster.script.push('executed-but-no-answer')
+            return void cluster.script.push('executed-without-response')
           case 6:
-            return cluster.moveStore(1 + below(random, 3), `moved-${below(random, 1000)}:1`)
+            return cluster.moveStore(1 + randomBelow(random, 3), `moved-${randomBelow(random, 1000)}:1`)
         }
       }
       const range = () => {
@@ -77,83 +77,83 @@ describe('raw client on regions that split, merge and move', () => {
         return { start: start!, end: end! }
       }
       const inRange = ({ start, end }: { start: string; end: string }) =>
-        [...twin].filter(([key]) => key >= start && key < end).sort(([left], [right]) => (left < right ? -1 : 1))
+        [...reference].filter(([key]) => key >= start && key < end).sort(([left], [right]) => (left < right ? -1 : 1))
       const texts = async (pairs: AsyncIterable<{ key: Uint8Array; value: Uint8Array }>) => {
         const all: [string, string][] = []
         for await (const { key, value } of pairs) {
           all.push([Buffer.from(key).toString(), Buffer.from(value).toString()])
-          if (below(random, 4) === 0) disturbShape()
+          if (randomBelow(random, 4) === 0) disturbShape()
         }
         return all
       }
       /** While a scan runs. */
       const disturbShape = () => {
-        if (below(random, 2) === 0) cluster.split(utf8.encode(keyOf(random)))
+        if (randomBelow(random, 2) === 0) cluster.split(utf8.encode(keyOf(random)))
         else cluster.merge(utf8.encode(keyOf(random)))
       }
       const step = async () => {
         const key = keyOf(random)
         const value = keyOf(random)
-        switch (below(random, 8)) {
+        switch (randomBelow(random, 8)) {
           case 0:
             await raw.put(key, value)
-            twin.set(key, value)
+            reference.set(key, value)
             return
           case 1:
             await raw.delete(key)
-            twin.delete(key)
+            reference.delete(key)
             return
           case 2: {
-            const pairs = Array.from({ length: below(random, 30) }, () => ({
+            const pairs = Array.from({ length: randomBelow(random, 30) }, () => ({
               key: keyOf(random),
               value: keyOf(random),
             }))
             const distinct = [...new Map(pairs.map((pair) => [pair.key, pair])).values()]
             await raw.batchPut(distinct)
-            for (const pair of distinct) twin.set(pair.key, pair.value)
+            for (const pair of distinct) reference.set(pair.key, pair.value)
             return
           }
           case 3: {
-            const keys = Array.from({ length: below(random, 30) }, () => keyOf(random))
+            const keys = Array.from({ length: randomBelow(random, 30) }, () => keyOf(random))
             const found = await raw.batchGet(keys)
             expect(found.map((bytes) => bytes && Buffer.from(bytes).toString())).toEqual(
-              keys.map((one) => twin.get(one)),
+              keys.map((one) => reference.get(one)),
             )
             return
           }
           case 4: {
             const one = range()
-            expect(await texts(raw.scan(one, { pageSize: 1 + below(random, 5) }))).toEqual(inRange(one))
+            expect(await texts(raw.scan(one, { pageSize: 1 + randomBelow(random, 5) }))).toEqual(inRange(one))
             return
           }
           case 5: {
             const one = range()
-            const found = await texts(raw.reverseScan(one, { pageSize: 1 + below(random, 5) }))
+            const found = await texts(raw.reverseScan(one, { pageSize: 1 + randomBelow(random, 5) }))
             expect(found).toEqual(inRange(one).reverse())
             return
           }
           case 6: {
             const one = range()
-            if (below(random, 5) > 0) return
+            if (randomBelow(random, 5) > 0) return
             if (one.end !== '' && one.start > one.end) await expect(raw.deleteRange(one)).rejects.toThrow('range.start')
             else await raw.deleteRange(one, { allowAll: true })
-            for (const [gone] of inRange(one)) twin.delete(gone)
+            for (const [gone] of inRange(one)) reference.delete(gone)
             return
           }
           case 7: {
-            const keys = Array.from({ length: below(random, 10) }, () => keyOf(random))
+            const keys = Array.from({ length: randomBelow(random, 10) }, () => keyOf(random))
             await raw.batchDelete(keys)
-            for (const gone of keys) twin.delete(gone)
+            for (const gone of keys) reference.delete(gone)
             return
           }
         }
       }
       for (let count = 0; count < 60; count++) {
-        if (below(random, 3) === 0) disturb()
+        if (randomBelow(random, 3) === 0) disturb()
         await clock.settle(step(), 60_000)
       }
       expect(await clock.settle(texts(raw.scan({})), 60_000)).toEqual(inRange({ start: '', end: '~' }))
-      expect(cluster.contents().length).toBe(twin.size)
+      expect(cluster.contents().length).toBe(reference.size)
       clock.assertIdle()
     })
   })
@@ -162,14 +162,14 @@ describe('raw client on regions that split, merge and move', () => {
 describe('a raw write whose response is lost', () => {
   it('is retried and succeeds', async () => {
     const { cluster, clock, client } = start(1)
-    cluster.script.push('executed-but-no-answer')
+    cluster.script.push('executed-without-response')
     await clock.settle(client.raw.put('k', 'v'), 10_000)
     expect(cluster.contents().length).toBe(1)
   })
 
   it('is undetermined if no attempt gets a response', async () => {
     const { cluster, clock, client } = start(1)
-    for (let count = 0; count < 1000; count++) cluster.script.push('executed-but-no-answer')
+    for (let count = 0; count < 1000; count++) cluster.script.push('executed-without-response')
     const calls = [client.raw.put('k', 'v'), client.raw.batchPut([{ key: 'l', value: 'v' }])]
     for (const call of calls) {
       const error = await clock.settle(
@@ -183,7 +183,7 @@ describe('a raw write whose response is lost', () => {
 
   it('is undetermined for a compare-and-swap whose retry finds a different value', async () => {
     const { cluster, clock, client } = start(1)
-    cluster.script.push('executed-but-no-answer')
+    cluster.script.push('executed-without-response')
     const call = client.raw.compareAndSwap('k', { previous: undefined, value: 'v' })
     const error = await clock.settle(
       call.catch((reason: unknown) => reason),

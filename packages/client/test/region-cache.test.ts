@@ -1,11 +1,11 @@
 import {
-  below,
   compareBytes,
   emptyBytes,
   keyInRange,
   noTelemetry,
   type PlacementDriver,
   type Region,
+  randomBelow,
 } from '@stratakv/core'
 import { forSeeds, type SeededRandom, seededRandom, settled, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -23,19 +23,19 @@ function start(cluster: ScriptedCluster, options: Partial<RegionCacheOptions> = 
   const random = seededRandom(1)
   const telemetry = noTelemetry()
   const stores = new StoreCache(cluster.placementDriver)
-  const makeRoute = (region: Region, leader: Region['peers'][number] | undefined) =>
+  const createRoute = (region: Region, leader: Region['peers'][number] | undefined) =>
     new RegionRoute(region, leader, stores, { requestSource: '' })
   const cache = new RegionCache(
-    { placementDriver: placementDriver ?? cluster.placementDriver, clock, random, telemetry, makeRoute },
+    { placementDriver: placementDriver ?? cluster.placementDriver, clock, random, telemetry, createRoute },
     { ...defaultRegionCacheOptions, ...options },
   )
   const scopes = new CallScopes({ clock, random, telemetry })
-  const open = (signal?: AbortSignal) => scopes.open({ budgetMs: 1000, signal })
-  return { cache, clock, makeRoute, open }
+  const open = (signal?: AbortSignal) => scopes.open({ maxBackoffMs: 1000, signal })
+  return { cache, clock, createRoute, open }
 }
 
 /** A reference implementation of the cache over an unsorted list. */
-class NaiveCache {
+class ReferenceCache {
   regions: Region[] = []
 
   insert(region: Region): void {
@@ -65,7 +65,7 @@ function overlap(left: Region, right: Region): boolean {
 }
 
 function randomKey(random: SeededRandom): Uint8Array {
-  return Uint8Array.from({ length: 1 + below(random, 2) }, () => below(random, 6))
+  return Uint8Array.from({ length: 1 + randomBelow(random, 2) }, () => randomBelow(random, 6))
 }
 
 /** All states that the regions of a random cluster went through, in order. */
@@ -74,8 +74,8 @@ function history(random: SeededRandom): Region[] {
   const seen: Region[] = []
   for (let step = 0; step < 20; step++) {
     const key = randomKey(random)
-    if (below(random, 3) > 0) cluster.split(key)
-    else if (below(random, 2) === 0) cluster.merge(key)
+    if (randomBelow(random, 3) > 0) cluster.split(key)
+    else if (randomBelow(random, 2) === 0) cluster.merge(key)
     else cluster.movePeer(key, 1, 1)
     seen.push(...cluster.regions.map(({ region }) => region))
   }
@@ -89,23 +89,23 @@ function shape(region: Region | undefined): unknown {
 describe('region cache', () => {
   it('matches the reference implementation', async () => {
     await forSeeds(200, (_seed, random) => {
-      const { cache, makeRoute } = start(new ScriptedCluster(1))
-      const twin = new NaiveCache()
+      const { cache, createRoute } = start(new ScriptedCluster(1))
+      const reference = new ReferenceCache()
       const known = history(random)
       for (let step = 0; step < 80; step++) {
-        const region = known[below(random, known.length)]!
-        if (below(random, 5) === 0) {
+        const region = known[randomBelow(random, known.length)]!
+        if (randomBelow(random, 5) === 0) {
           const route = cache.byId(region.id)
           if (route !== undefined) cache.invalidate(route)
-          twin.drop(region.id)
+          reference.drop(region.id)
         } else {
-          cache.insert(makeRoute(region, undefined))
-          twin.insert(region)
+          cache.insert(createRoute(region, undefined))
+          reference.insert(region)
         }
-        expect(cache.count).toBe(twin.regions.length)
+        expect(cache.count).toBe(reference.regions.length)
         for (let look = 0; look < 5; look++) {
           const key = randomKey(random)
-          expect(shape(cache.peek(key))).toEqual(shape(twin.find(key)))
+          expect(shape(cache.peek(key))).toEqual(shape(reference.find(key)))
         }
       }
       // Once the current state is inserted, the cache returns it, regardless of what was inserted before and in which
@@ -113,7 +113,7 @@ describe('region cache', () => {
       const last = known[known.length - 1]!
       const now = known.slice(known.findLastIndex((region) => region.startKey.length === 0))
       expect(last.endKey.length).toBe(0)
-      for (const region of now) cache.insert(makeRoute(region, undefined))
+      for (const region of now) cache.insert(createRoute(region, undefined))
       expect(cache.count).toBe(now.length)
       for (const region of now) expect(shape(cache.peek(region.startKey))).toEqual(shape(region))
     })
@@ -121,11 +121,11 @@ describe('region cache', () => {
 
   it('keeps a cached region and its leader when the same epoch is inserted', () => {
     const cluster = new ScriptedCluster(3)
-    const { cache, makeRoute } = start(cluster)
+    const { cache, createRoute } = start(cluster)
     const { region, leader } = cluster.regions[0]!
-    const route = cache.insert(makeRoute(region, leader))
-    route.followLeader(region.peers[2]!)
-    expect(cache.insert(makeRoute(region, leader))).toBe(route)
+    const route = cache.insert(createRoute(region, leader))
+    route.switchLeader(region.peers[2]!)
+    expect(cache.insert(createRoute(region, leader))).toBe(route)
     expect(route.isCurrent).toBe(true)
     expect(route.target.storeId).toBe(3)
   })
@@ -165,8 +165,8 @@ describe('region cache', () => {
     const cluster = new ScriptedCluster(1)
     const before = cluster.regions
     cluster.split(utf8('m'))
-    const { cache, open, makeRoute } = start(cluster)
-    cache.insert(makeRoute(cluster.regions[0]!.region, undefined))
+    const { cache, open, createRoute } = start(cluster)
+    cache.insert(createRoute(cluster.regions[0]!.region, undefined))
     cluster.placementDriverView = before
     const route = await cache.load(open(), utf8('z'))
     expect(shape(route)).toEqual(shape(before[0]!.region))
@@ -188,8 +188,8 @@ describe('region cache', () => {
   it('expires idle regions, but not those in use', async () => {
     const cluster = new ScriptedCluster(1)
     cluster.split(utf8('m'))
-    const { cache, clock, makeRoute } = start(cluster, { maxIdleMs: 1000, idleJitterMs: 100 })
-    for (const { region, leader } of cluster.regions) cache.insert(makeRoute(region, leader))
+    const { cache, clock, createRoute } = start(cluster, { maxIdleMs: 1000, idleJitterMs: 100 })
+    for (const { region, leader } of cluster.regions) cache.insert(createRoute(region, leader))
     for (let step = 0; step < 5; step++) {
       await clock.advance(900)
       expect(cache.peek(utf8('a'))).toBeDefined()
@@ -201,8 +201,8 @@ describe('region cache', () => {
   it('evicts regions beyond maxRegions', () => {
     const cluster = new ScriptedCluster(1)
     for (const at of ['b', 'c', 'd', 'e']) cluster.split(utf8(at))
-    const { cache, makeRoute } = start(cluster, { maxRegionCount: 3 })
-    for (const { region } of cluster.regions) cache.insert(makeRoute(region, undefined))
+    const { cache, createRoute } = start(cluster, { maxRegions: 3 })
+    for (const { region } of cluster.regions) cache.insert(createRoute(region, undefined))
     expect(cache.count).toBe(3)
     expect(['', 'b', 'c', 'd', 'e'].map((key) => cache.peek(utf8(key)) !== undefined)).toEqual([
       false,

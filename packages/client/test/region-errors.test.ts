@@ -10,7 +10,7 @@ import { directTransport } from '../src/command-transport.ts'
 import {
   BackoffExhaustedError,
   CallAbortedError,
-  CallRefusedError,
+  CallRejectedError,
   type ClientError,
   FlashbackError,
   InvalidTimestampError,
@@ -39,7 +39,7 @@ function start(storeCount = 1) {
     },
   )
   const scopes = new CallScopes({ clock, random, telemetry })
-  const open = (signal?: AbortSignal) => scopes.open({ budgetMs: 20_000, signal })
+  const open = (signal?: AbortSignal) => scopes.open({ maxBackoffMs: 20_000, signal })
   return { cluster, clock, requests, open }
 }
 
@@ -55,8 +55,8 @@ describe('a request to a region', () => {
   it('returns synchronously if the region is cached and the store responds synchronously', async () => {
     const { cluster, requests, open } = start()
     await requests.callKey(open(), put, key, RawPutRequest.create({ key, value: Buffer.from('v') }))
-    const answer = requests.callKey(open(), get, key, RawGetRequest.create({ key }))
-    expect(answer).toMatchObject({ value: Buffer.from('v'), notFound: false })
+    const respond = requests.callKey(open(), get, key, RawGetRequest.create({ key }))
+    expect(respond).toMatchObject({ value: Buffer.from('v'), notFound: false })
     expect(cluster.placementDriverCalls).toEqual(['regionByKey', 'store'])
     expect(cluster.calls[0]!.context).toMatchObject({
       regionId: 1,
@@ -73,7 +73,7 @@ describe('a request to a region', () => {
     /** Simulated time until the response. Omitted if it is random. */
     readonly waitMs?: number
     /** PD requests after the error. */
-    readonly asked?: readonly string[]
+    readonly pdCalls?: readonly string[]
   }
 
   const peer = (storeId: number) => metapb.Peer.create({ id: 10 + storeId, storeId })
@@ -85,23 +85,23 @@ describe('a request to a region', () => {
     'not_leader without': {
       error: { notLeader: { regionId: 1, leader: undefined } },
       waitMs: 2,
-      asked: ['regionByKey'],
+      pdCalls: ['regionByKey'],
     },
     'not_leader with an unknown peer': {
       error: { notLeader: { regionId: 1, leader: { ...peer(9), id: 99 } } },
       waitMs: 2,
-      asked: ['regionByKey'],
+      pdCalls: ['regionByKey'],
     },
-    region_not_found: { error: { regionNotFound: { regionId: 1 } }, waitMs: 2, asked: ['regionByKey'] },
+    region_not_found: { error: { regionNotFound: { regionId: 1 } }, waitMs: 2, pdCalls: ['regionByKey'] },
     key_not_in_region: {
       error: { keyNotInRegion: { key, regionId: 1, startKey: key, endKey: key } },
       waitMs: 2,
-      asked: ['regionByKey'],
+      pdCalls: ['regionByKey'],
     },
     'epoch_not_match without regions': {
       error: { epochNotMatch: { currentRegions: [] } },
       waitMs: 2,
-      asked: ['regionByKey'],
+      pdCalls: ['regionByKey'],
     },
     'epoch_not_match of a store that is behind': {
       error: {
@@ -125,7 +125,7 @@ describe('a request to a region', () => {
     store_not_match: {
       error: { storeNotMatch: { requestStoreId: 1, actualStoreId: 2 } },
       waitMs: 2,
-      asked: ['regionByKey', 'store'],
+      pdCalls: ['regionByKey', 'store'],
     },
     max_timestamp_not_synced: { error: { maxTimestampNotSynced: {} }, waitMs: 2 },
     read_index_not_ready: { error: { readIndexNotReady: { reason: '', regionId: 1 } }, waitMs: 2 },
@@ -133,36 +133,39 @@ describe('a request to a region', () => {
     data_is_not_ready: { error: { dataIsNotReady: { regionId: 1, peerId: 11, safeTs: 0n } }, waitMs: 2 },
     region_not_initialized: { error: { regionNotInitialized: { regionId: 1 } }, waitMs: 2 },
     disk_full: { error: { diskFull: { storeId: [1], reason: '' } }, waitMs: 500 },
-    recovery_in_progress: { error: { recoveryInProgress: { regionId: 1 } }, asked: ['regionByKey'] },
-    is_witness: { error: { isWitness: { regionId: 1 } }, asked: ['regionByKey'] },
+    recovery_in_progress: { error: { recoveryInProgress: { regionId: 1 } }, pdCalls: ['regionByKey'] },
+    is_witness: { error: { isWitness: { regionId: 1 } }, pdCalls: ['regionByKey'] },
     mismatch_peer_id: {
       error: { mismatchPeerId: { requestPeerId: 11, storePeerId: 12 } },
       waitMs: 2,
-      asked: ['regionByKey'],
+      pdCalls: ['regionByKey'],
     },
     bucket_version_not_match: {
       error: { bucketVersionNotMatch: { version: 1, keys: [] } },
       waitMs: 2,
-      asked: ['regionByKey'],
+      pdCalls: ['regionByKey'],
     },
     undetermined_result: { error: { undeterminedResult: { message: '' } } },
     'a deadline error message': { error: { message: 'Deadline is exceeded' } },
-    'a store-closing error message': { error: { message: 'TiKV is Closing' }, asked: ['regionByKey'] },
+    'a store-closing error message': { error: { message: 'TiKV is Closing' }, pdCalls: ['regionByKey'] },
     'a peer mismatch error message': {
       error: { message: 'mismatch peer id 11 != 12' },
       waitMs: 2,
-      asked: ['regionByKey'],
+      pdCalls: ['regionByKey'],
     },
-    'an unknown error type': { error: { message: 'new in TiKV 12' }, waitMs: 2, asked: ['regionByKey'] },
+    'an unknown error type': { error: { message: 'new in TiKV 12' }, waitMs: 2, pdCalls: ['regionByKey'] },
     'a broken connection': {
       error: new RpcStatusError(rpcStatus.unavailable, 'gone'),
-      asked: ['regionByKey', 'store'],
+      pdCalls: ['regionByKey', 'store'],
     },
-    'a call without a response': { error: new RpcStatusError(rpcStatus.deadlineExceeded, 'late'), asked: ['regionByKey'] },
-    'a server that failed': { error: new RpcStatusError(rpcStatus.internal, 'oops'), asked: ['regionByKey'] },
+    'a call without a response': {
+      error: new RpcStatusError(rpcStatus.deadlineExceeded, 'late'),
+      pdCalls: ['regionByKey'],
+    },
+    'a server that failed': { error: new RpcStatusError(rpcStatus.internal, 'oops'), pdCalls: ['regionByKey'] },
   }
 
-  for (const [name, { error, waitMs, asked = [] }] of Object.entries(recovers)) {
+  for (const [name, { error, waitMs, pdCalls = [] }] of Object.entries(recovers)) {
     it(`recovers from ${name}`, async () => {
       const { cluster, clock, requests, open } = start()
       await requests.callKey(open(), get, key, RawGetRequest.create({ key }))
@@ -170,10 +173,10 @@ describe('a request to a region', () => {
       cluster.placementDriverCalls.length = 0
       cluster.script.push(error)
       const began = clock.now()
-      const answer = Promise.resolve(requests.callKey(open(), get, key, RawGetRequest.create({ key })))
-      expect(await clock.settle(answer, 20_000)).toMatchObject({ notFound: true })
+      const respond = Promise.resolve(requests.callKey(open(), get, key, RawGetRequest.create({ key })))
+      expect(await clock.settle(respond, 20_000)).toMatchObject({ notFound: true })
       expect(cluster.calls.map(({ context }) => context.isRetryRequest)).toEqual([false, true])
-      expect(cluster.placementDriverCalls).toEqual(asked)
+      expect(cluster.placementDriverCalls).toEqual(pdCalls)
       if (waitMs !== undefined) expect(clock.now() - began).toBe(waitMs)
       else expect(clock.now()).toBeGreaterThan(began)
       clock.assertIdle()
@@ -193,13 +196,13 @@ describe('a request to a region', () => {
     })
   }
 
-  const refused: Record<string, [Partial<errorpb.Error>, new (...parts: never[]) => Error]> = {
+  const rejected: Record<string, [Partial<errorpb.Error>, new (...parts: never[]) => Error]> = {
     raft_entry_too_large: [{ raftEntryTooLarge: { regionId: 1, entrySize: 9_000_000 } }, WriteTooLargeError],
     flashback_in_progress: [{ flashbackInProgress: { regionId: 1, flashbackStartTs: 5n } }, FlashbackError],
     flashback_not_prepared: [{ flashbackNotPrepared: { regionId: 1 } }, FlashbackError],
     'an invalid timestamp': [{ message: 'invalid max_ts update: 5' }, InvalidTimestampError],
   }
-  for (const [name, [error, kind]] of Object.entries(refused)) {
+  for (const [name, [error, kind]] of Object.entries(rejected)) {
     it(`is rejected with ${name}`, async () => {
       const { cluster, requests, open } = start()
       cluster.script.push(error)
@@ -214,7 +217,7 @@ describe('a request to a region', () => {
     const { cluster, requests, open } = start()
     cluster.script.push(new RpcStatusError(rpcStatus.unimplemented, 'what?'))
     const failed = await failure(Promise.resolve(requests.callKey(open(), get, key, RawGetRequest.create({ key }))))
-    expect(failed).toBeInstanceOf(CallRefusedError)
+    expect(failed).toBeInstanceOf(CallRejectedError)
     expect(cluster.calls.length).toBe(1)
   })
 
@@ -225,10 +228,10 @@ describe('a request to a region', () => {
   it('backs off from a busy store for as long as it requests', async () => {
     const { cluster, requests, clock, open } = start()
     cluster.script.push(busyFor(400), busyFor(80))
-    const answer = Promise.resolve(requests.callKey(open(), put, key, RawPutRequest.create({ key })))
+    const respond = Promise.resolve(requests.callKey(open(), put, key, RawPutRequest.create({ key })))
     await clock.advance(399)
     expect(cluster.calls.length).toBe(1)
-    await clock.settle(answer, 300)
+    await clock.settle(respond, 300)
     expect(cluster.calls.length).toBe(3)
     expect(clock.now()).toBeGreaterThanOrEqual(480)
   })
@@ -269,8 +272,8 @@ describe('a request to a region', () => {
     cluster.placementDriverView = cluster.regions
     cluster.stop(1)
     cluster.transferLeader(key, 2)
-    const answer = Promise.resolve(requests.callKey(open(), get, key, RawGetRequest.create({ key })))
-    expect(await clock.settle(answer, 200)).toMatchObject({ notFound: true })
+    const respond = Promise.resolve(requests.callKey(open(), get, key, RawGetRequest.create({ key })))
+    expect(await clock.settle(respond, 200)).toMatchObject({ notFound: true })
   })
 
   it('switches away from a dead leader once, however many calls fail on it', async () => {
@@ -293,8 +296,8 @@ describe('a request to a region', () => {
     const { cluster, requests, clock, open } = start(1)
     await requests.callKey(open(), get, key, RawGetRequest.create({ key }))
     cluster.moveStore(1, 'elsewhere:20160')
-    const answer = Promise.resolve(requests.callKey(open(), get, key, RawGetRequest.create({ key })))
-    expect(await clock.settle(answer, 200)).toMatchObject({ notFound: true })
+    const respond = Promise.resolve(requests.callKey(open(), get, key, RawGetRequest.create({ key })))
+    expect(await clock.settle(respond, 200)).toMatchObject({ notFound: true })
   })
 
   it('learns the regions of a split from the store, not from PD', async () => {
@@ -303,23 +306,23 @@ describe('a request to a region', () => {
     cluster.placementDriverView = cluster.regions
     cluster.split(Buffer.from('c'))
     cluster.placementDriverCalls.length = 0
-    const answer = Promise.resolve(requests.callKey(open(), get, key, RawGetRequest.create({ key })))
-    expect(await clock.settle(answer, 10)).toMatchObject({ notFound: true })
+    const respond = Promise.resolve(requests.callKey(open(), get, key, RawGetRequest.create({ key })))
+    expect(await clock.settle(respond, 10)).toMatchObject({ notFound: true })
     expect(cluster.placementDriverCalls).toEqual([])
   })
 
   it('waits for an unreachable PD', async () => {
     const { cluster, requests, clock, open } = start(1)
     cluster.placementDriverScript.push(new Error('no'), new Error('no'))
-    const answer = Promise.resolve(requests.callKey(open(), get, key, RawGetRequest.create({ key })))
-    expect(await clock.settle(answer, 5000)).toMatchObject({ notFound: true })
+    const respond = Promise.resolve(requests.callKey(open(), get, key, RawGetRequest.create({ key })))
+    expect(await clock.settle(respond, 5000)).toMatchObject({ notFound: true })
     expect(cluster.placementDriverCalls).toEqual(['regionByKey', 'regionByKey', 'regionByKey', 'store'])
   })
 
   it('marks a write without a response as undetermined', async () => {
     const { cluster, requests, clock, open } = start(1)
     const value = Buffer.from('v')
-    cluster.script.push('executed-but-no-answer')
+    cluster.script.push('executed-without-response')
     for (let index = 0; index < 100; index++)
       cluster.script.push({ serverIsBusy: { reason: '' } as errorpb.ServerIsBusy })
     const scope = open()
@@ -359,7 +362,7 @@ describe('a request to a region', () => {
     clock.assertIdle()
 
     const serving = new AbortController()
-    cluster.script.push('never-answer')
+    cluster.script.push('no-response')
     const served = failure(
       Promise.resolve(requests.callKey(open(serving.signal), put, key, RawPutRequest.create({ key }))),
     )
@@ -372,8 +375,8 @@ describe('a request to a region', () => {
     const { cluster, requests, clock, open } = start(1)
     const region = await requests.locate(open(), key)
     cluster.split(Buffer.from('c'))
-    const answer = Promise.resolve(requests.callRegion(open(), get, region, RawGetRequest.create({ key })))
-    expect(await clock.settle(answer, 10)).toBe('moved')
+    const respond = Promise.resolve(requests.callRegion(open(), get, region, RawGetRequest.create({ key })))
+    expect(await clock.settle(respond, 10)).toBe('moved')
     const next = await requests.locate(open(), key)
     expect(next.id).not.toBe(region.id)
     expect(requests.callRegion(open(), get, next, RawGetRequest.create({ key }))).toMatchObject({ notFound: true })
@@ -398,7 +401,7 @@ describe('a request to a region', () => {
       const starts: string[] = []
       let at: Uint8Array = Buffer.from(from)
       do {
-        const region = await requests.locateOnwards(open(), at, Buffer.from(end))
+        const region = await requests.locateWithPrefetch(open(), at, Buffer.from(end))
         starts.push(Buffer.from(region.startKey).toString())
         at = region.endKey
       } while (at.length > 0 && (end === '' || Buffer.compare(at, Buffer.from(end)) < 0))

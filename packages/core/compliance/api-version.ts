@@ -10,7 +10,7 @@ export interface ApiVersionSupports {
   /** True if each write of a raw key creates a new version. */
   readonly hasVersions: boolean
   /** The values of kvrpcpb.APIVersion that are accepted for each kind of command. The suite tries 0 to 5. */
-  readonly takes: { readonly [kind in CommandKind]: readonly number[] }
+  readonly accepts: { readonly [kind in CommandKind]: readonly number[] }
   /** Column family names that a raw request may specify, mapped to the column families they resolve to. */
   readonly rawColumnFamilies: Readonly<Record<string, ColumnFamily>>
 }
@@ -50,7 +50,7 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
   const { supports } = options
   const kinds: readonly CommandKind[] = ['raw', 'txn']
 
-  const rawKey = (suffix: Uint8Array) => options.key('raw', suffix, supports.takes.raw[0]!)
+  const rawKey = (suffix: Uint8Array) => options.key('raw', suffix, supports.accepts.raw[0]!)
 
   /** The code of the error that `action` throws, or `none`. */
   function codeOf(action: () => unknown): unknown {
@@ -77,7 +77,7 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
           const key = (suffix: Uint8Array) => options.key(kind, suffix, requestVersion)
           const keys = suffixes.map(key)
           const ranges = [{ start: key(Uint8Array.of(1)), end: key(Uint8Array.of(2)) }]
-          const expected = supports.takes[kind].includes(requestVersion) ? 'none' : 'KV:Storage:ApiVersionNotMatched'
+          const expected = supports.accepts[kind].includes(requestVersion) ? 'none' : 'KV:Storage:ApiVersionNotMatched'
           const label = `${kind} ${requestVersion}`
           expect([label, codeOf(() => version.checkKeys(requestVersion, kind, 'probe', keys))]).toEqual([
             label,
@@ -94,22 +94,22 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
     it('reports the command and storage version when it rejects a request version', () => {
       const version = options.create()
       for (let requestVersion = 0; requestVersion <= 5; requestVersion++) {
-        if (supports.takes.raw.includes(requestVersion)) continue
+        if (supports.accepts.raw.includes(requestVersion)) continue
         try {
           version.checkKeys(requestVersion, 'raw', 'raw_put', [rawKey(Uint8Array.of(1))])
         } catch (error) {
-          const refusal = error as { command: string; storageVersion: string; message: string }
-          expect(refusal.command).toBe('raw_put')
-          expect(refusal.storageVersion).toBe(supports.name)
-          expect(refusal.message.startsWith('Api version in request does not match with TiKV storage')).toBe(true)
+          const rejection = error as { command: string; storageVersion: string; message: string }
+          expect(rejection.command).toBe('raw_put')
+          expect(rejection.storageVersion).toBe(supports.name)
+          expect(rejection.message.startsWith('Api version in request does not match with TiKV storage')).toBe(true)
         }
       }
     })
 
     it('accepts an empty key list', () => {
       const version = options.create()
-      for (const requestVersion of supports.takes.raw) version.checkKeys(requestVersion, 'raw', 'raw_batch_get', [])
-      expect(supports.takes.raw.length > 0 || supports.takes.txn.length > 0).toBe(true)
+      for (const requestVersion of supports.accepts.raw) version.checkKeys(requestVersion, 'raw', 'raw_batch_get', [])
+      expect(supports.accepts.raw.length > 0 || supports.accepts.txn.length > 0).toBe(true)
     })
 
     it('accepts only the declared column families', () => {

@@ -113,12 +113,12 @@ export function checksumCompliance(t: TestApi, options: ChecksumComplianceOption
     it('detects every single-bit flip in a short record', async () => {
       const checksum = await options.create()
       const data = pattern(48)
-      const sound = [checksum.crc32(data), checksum.crc32c(data), checksum.crc64(data)]
+      const intact = [checksum.crc32(data), checksum.crc32c(data), checksum.crc64(data)]
       for (let bit = 0; bit < data.length * 8; bit++) {
         data[bit >> 3]! ^= 1 << (bit & 7)
-        expect(checksum.crc32(data) === sound[0]).toBe(false)
-        expect(checksum.crc32c(data) === sound[1]).toBe(false)
-        expect(checksum.crc64(data) === sound[2]).toBe(false)
+        expect(checksum.crc32(data) === intact[0]).toBe(false)
+        expect(checksum.crc32c(data) === intact[1]).toBe(false)
+        expect(checksum.crc64(data) === intact[2]).toBe(false)
         data[bit >> 3]! ^= 1 << (bit & 7)
       }
     })

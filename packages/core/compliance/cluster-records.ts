@@ -24,7 +24,7 @@ export function clusterRecordsCompliance(t: TestApi, options: ClusterRecordsComp
         await dispose?.()
       }
     })
-  const shown = async (records: ClusterRecords, prefix: string) =>
+  const listRecords = async (records: ClusterRecords, prefix: string) =>
     (await records.read(prefix)).map(({ name, text }) => `${name}=${text}`)
 
   describe('cluster records compliance', () => {
@@ -32,7 +32,7 @@ export function clusterRecordsCompliance(t: TestApi, options: ClusterRecordsComp
       for (const name of ['/b/2', '/a', '/b/10', '/b', '/b0', '/c']) {
         expect(await records.replace(name, 0, `text of ${name}`)).toBe(true)
       }
-      expect(await shown(records, '/b/')).toEqual(['/b/10=text of /b/10', '/b/2=text of /b/2'])
+      expect(await listRecords(records, '/b/')).toEqual(['/b/10=text of /b/10', '/b/2=text of /b/2'])
       expect((await records.read('')).length).toBe(6)
       expect(await records.read('/d')).toEqual([])
     })

@@ -45,7 +45,7 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
         for (const length of [0, 1, 4, 5, 11, 12, 13, 14, 17, 31, 64, 270, 271, 5_000, 70_000]) {
           const block = compressor.compress(make(length))
           const withinBound = block.length <= compressor.compressBound(length)
-          expect([name, length, withinBound, brokenRule(block, length)]).toEqual([name, length, true, undefined])
+          expect([name, length, withinBound, findViolation(block, length)]).toEqual([name, length, true, undefined])
         }
       }
     })
@@ -62,7 +62,7 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
       const data = inputs.text!(20_000)
       for (const acceleration of [1, 2, 7, 64, 1_000, 65_537]) {
         const block = compressor.compress(data, acceleration)
-        expect(brokenRule(block, data.length)).toBeUndefined()
+        expect(findViolation(block, data.length)).toBeUndefined()
         expect(isEqual(compressor.decompress(block, data.length), data)).toBe(true)
       }
       expect(isEqual(compressor.compress(data), compressor.compress(data, 1))).toBe(true)
@@ -283,7 +283,7 @@ const malformed: readonly (readonly [block: string, rawLength: number])[] = [
  * Returns the LZ4 format rule that a block of `rawLength` uncompressed bytes violates, if any. Independent of the code
  * under test.
  */
-function brokenRule(block: Uint8Array, rawLength: number): string | undefined {
+function findViolation(block: Uint8Array, rawLength: number): string | undefined {
   let at = 0
   let produced = 0
   let lastMatchStart: number | undefined

@@ -47,7 +47,7 @@ export async function readAll(file: File): Promise<Uint8Array> {
 }
 
 /** Returns the error that the promise rejects with. Throws if it resolves. */
-export async function refusal(promise: Promise<unknown>): Promise<Partial<StrataError> & Record<string, unknown>> {
+export async function rejectionOf(promise: Promise<unknown>): Promise<Partial<StrataError> & Record<string, unknown>> {
   let value: unknown
   try {
     value = await promise

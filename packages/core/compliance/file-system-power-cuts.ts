@@ -1,13 +1,13 @@
 import { compareBytes, concatBytes } from '../src/byte-order.ts'
 import type { FileSystem } from '../src/file-system.ts'
-import { type OnDisk, pattern, readFile, refusal, type TestDisk, withFile } from './file-system-fixture.ts'
+import { type OnDisk, pattern, readFile, rejectionOf, type TestDisk, withFile } from './file-system-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
 /** Number of power cut outcomes sampled per check. With only one, unsynced data would often survive by luck. */
 const cutCount = 24
 
 /** Tests for what must survive a power cut. Data that may or may not survive is not tested. */
-export function filePowerCuts({ expect }: TestApi, onDisk: OnDisk): void {
+export function filePowerCutTests({ expect }: TestApi, onDisk: OnDisk): void {
   /** Calls the test runner's slow matcher only if there is a difference to show. */
   function sameBytes(found: Uint8Array, expected: Uint8Array): void {
     if (compareBytes(found, expected) !== 0) expect(found).toEqual(expected)
@@ -85,7 +85,7 @@ export function filePowerCuts({ expect }: TestApi, onDisk: OnDisk): void {
     await fs.syncDirectory(root)
     await everyCut(disk, async (after) => {
       sameBytes(await readFile(after, at('old')), pattern(200, 1))
-      expect((await refusal(after.open(at('new'), 'read'))).code).toBe('FS_NOT_FOUND')
+      expect((await rejectionOf(after.open(at('new'), 'read'))).code).toBe('FS_NOT_FOUND')
     })
   })
 }

@@ -1,8 +1,8 @@
-import { type OnDisk, pattern, readAll, refusal, withFile, writeFile } from './file-system-fixture.ts'
+import { type OnDisk, pattern, readAll, rejectionOf, withFile, writeFile } from './file-system-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
 /** Tests for disk space and locks. */
-export function fileSpaceAndLocks({ expect }: TestApi, onDisk: OnDisk, ownDisk: boolean): void {
+export function fileSpaceAndLockTests({ expect }: TestApi, onDisk: OnDisk, ownDisk: boolean): void {
   onDisk('allocates without changing existing data', async ({ fs, at }) => {
     await withFile(fs, at('a'), async (file) => {
       await file.writeAt([pattern(3_000)], 0)
@@ -41,7 +41,7 @@ export function fileSpaceAndLocks({ expect }: TestApi, onDisk: OnDisk, ownDisk: 
     expect(Number.isSafeInteger(space.capacityBytes) && space.capacityBytes > 0).toBe(true)
     expect(Number.isSafeInteger(space.availableBytes) && space.availableBytes >= 0).toBe(true)
     expect(space.availableBytes <= space.capacityBytes).toBe(true)
-    expect((await refusal(fs.diskSpace(at('missing')))).code).toBe('FS_NOT_FOUND')
+    expect((await rejectionOf(fs.diskSpace(at('missing')))).code).toBe('FS_NOT_FOUND')
   })
 
   if (ownDisk) {
@@ -73,7 +73,7 @@ export function fileSpaceAndLocks({ expect }: TestApi, onDisk: OnDisk, ownDisk: 
 
   onDisk('grants a lock to one holder at a time', async ({ fs, at }) => {
     const lock = await fs.lock(at('LOCK'))
-    const { code, path } = await refusal(fs.lock(at('LOCK')))
+    const { code, path } = await rejectionOf(fs.lock(at('LOCK')))
     expect({ code, path }).toEqual({ code: 'FS_LOCKED', path: at('LOCK') })
     const other = await fs.lock(at('OTHER'))
     await other.release()
@@ -81,7 +81,7 @@ export function fileSpaceAndLocks({ expect }: TestApi, onDisk: OnDisk, ownDisk: 
     const next = await fs.lock(at('LOCK'))
     // This lock was released before. Releasing it again must not release the new holder's lock.
     await lock.release()
-    expect((await refusal(fs.lock(at('LOCK')))).code).toBe('FS_LOCKED')
+    expect((await rejectionOf(fs.lock(at('LOCK')))).code).toBe('FS_LOCKED')
     await next.release()
   })
 

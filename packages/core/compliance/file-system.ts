@@ -1,9 +1,9 @@
 import type { FileSystem } from '../src/file-system.ts'
-import { fileBytes } from './file-system-bytes.ts'
 import type { OnDisk } from './file-system-fixture.ts'
-import { fileNames } from './file-system-names.ts'
-import { filePowerCuts } from './file-system-power-cuts.ts'
-import { fileSpaceAndLocks } from './file-system-space.ts'
+import { fileIoTests } from './file-system-io.ts'
+import { fileNamespaceTests } from './file-system-namespace.ts'
+import { filePowerCutTests } from './file-system-power-cuts.ts'
+import { fileSpaceAndLockTests } from './file-system-space.ts'
 import type { TestApi } from './test-api.ts'
 
 /** The file system under test. */
@@ -47,9 +47,9 @@ export function fileSystemCompliance(t: TestApi, options: FileSystemComplianceOp
         }
       })
     }
-    fileBytes(t, onDisk)
-    fileNames(t, onDisk)
-    fileSpaceAndLocks(t, onDisk, options.ownDisk ?? false)
-    if (options.powerCuts ?? false) filePowerCuts(t, onDisk)
+    fileIoTests(t, onDisk)
+    fileNamespaceTests(t, onDisk)
+    fileSpaceAndLockTests(t, onDisk, options.ownDisk ?? false)
+    if (options.powerCuts ?? false) filePowerCutTests(t, onDisk)
   })
 }

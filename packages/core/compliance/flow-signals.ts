@@ -1,5 +1,5 @@
 import { columnFamilies } from '../src/column-family.ts'
-import type { BrakeLine, FlowSignals, TreeDebt } from '../src/flow-signals.ts'
+import type { CompactionBacklog, FlowSignals, WriteStallThreshold } from '../src/flow-signals.ts'
 import type { TestApi } from './test-api.ts'
 
 /** Builds up a compaction backlog in an engine, and lets it drain. */
@@ -7,7 +7,7 @@ export interface EngineLoad {
   /** Writes about one memtable of new data. Called until the engine has a backlog, at most 1,000 times. */
   write(): void | Promise<void>
   /** Leaves the engine idle for a short time. Called until the backlog has drained, at most 10,000 times. */
-  rest(): void | Promise<void>
+  idle(): void | Promise<void>
 }
 
 /** The {@link FlowSignals} under test and their engine, which starts without a backlog. */
@@ -47,56 +47,59 @@ export function flowSignalsCompliance(t: TestApi, options: FlowSignalsCompliance
     })
 
   /** Reads the backlogs and checks their invariants. `first` is the result of an earlier call. */
-  const debtsOf = (signals: FlowSignals, first?: readonly TreeDebt[]): readonly TreeDebt[] => {
-    const debts = signals.debts()
-    const trees = debts.map((debt) => debt.columnFamilies)
+  const readBacklogs = (signals: FlowSignals, first?: readonly CompactionBacklog[]): readonly CompactionBacklog[] => {
+    const backlogs = signals.backlogs()
+    const trees = backlogs.map((backlog) => backlog.columnFamilies)
     expect([...trees.flat()].sort()).toEqual([...columnFamilies].sort())
-    if (first !== undefined) expect(trees).toEqual(first.map((debt) => debt.columnFamilies))
-    for (const { waitingMemtables, level0Files, pendingCompactionBytes } of debts) {
+    if (first !== undefined) expect(trees).toEqual(first.map((backlog) => backlog.columnFamilies))
+    for (const { waitingMemtables, level0Files, pendingCompactionBytes } of backlogs) {
       expect([waitingMemtables, level0Files].map(isCount)).toEqual([true, true])
       expect(Number.isFinite(pendingCompactionBytes) && pendingCompactionBytes >= 0).toBe(true)
     }
-    return debts
+    return backlogs
   }
 
   describe('flow signals compliance', () => {
-    test('list each column family in exactly one tree, and the trees in a stable order', async ({ signals, deleteRange }) => {
-      const first = debtsOf(signals)
-      debtsOf(signals, first)
+    test('list each column family in exactly one tree, and the trees in a stable order', async ({
+      signals,
+      deleteRange,
+    }) => {
+      const first = readBacklogs(signals)
+      readBacklogs(signals, first)
       await deleteRange()
-      debtsOf(signals, first)
+      readBacklogs(signals, first)
     })
 
     test('have slowdown thresholds no higher than the stop thresholds', async ({ signals }) => {
-      const { waitingMemtables, level0Files, pendingCompactionBytes } = signals.brakes
-      for (const line of [waitingMemtables, level0Files, pendingCompactionBytes]) {
-        if (line !== undefined) expect(isBrakeLine(line)).toBe(true)
+      const { waitingMemtables, level0Files, pendingCompactionBytes } = signals.stallThresholds
+      for (const threshold of [waitingMemtables, level0Files, pendingCompactionBytes]) {
+        if (threshold !== undefined) expect(isValidThreshold(threshold)).toBe(true)
       }
     })
 
     test('report a backlog that grows under load and drains afterwards', async ({ signals, load }) => {
       if (load === undefined) return
-      const first = debtsOf(signals)
+      const first = readBacklogs(signals)
       expect(pendingBytesOf(first)).toBe(0)
-      let mostBytes = 0
-      for (let writes = 0; writes < 1_000 && mostBytes === 0; writes++) {
+      let peakBytes = 0
+      for (let writes = 0; writes < 1_000 && peakBytes === 0; writes++) {
         await load.write()
-        mostBytes = pendingBytesOf(debtsOf(signals, first))
+        peakBytes = pendingBytesOf(readBacklogs(signals, first))
       }
-      expect(mostBytes).toBeGreaterThan(0)
+      expect(peakBytes).toBeGreaterThan(0)
       const hasCaughtUp = () => {
-        const debts = debtsOf(signals, first)
+        const backlogs = readBacklogs(signals, first)
         // The last flush can add to the backlog after the writes have stopped.
-        mostBytes = Math.max(mostBytes, pendingBytesOf(debts))
-        const slow = signals.brakes.level0Files?.slow ?? Number.POSITIVE_INFINITY
+        peakBytes = Math.max(peakBytes, pendingBytesOf(backlogs))
+        const slow = signals.stallThresholds.level0Files?.slow ?? Number.POSITIVE_INFINITY
         return (
-          pendingBytesOf(debts) <= mostBytes / 100 &&
-          debts.every((debt) => debt.waitingMemtables === 0 && debt.level0Files < slow)
+          pendingBytesOf(backlogs) <= peakBytes / 100 &&
+          backlogs.every((backlog) => backlog.waitingMemtables === 0 && backlog.level0Files < slow)
         )
       }
       let caughtUp = hasCaughtUp()
-      for (let rests = 0; rests < 10_000 && !caughtUp; rests++) {
-        await load.rest()
+      for (let idleRounds = 0; idleRounds < 10_000 && !caughtUp; idleRounds++) {
+        await load.idle()
         caughtUp = hasCaughtUp()
       }
       expect(caughtUp).toBe(true)
@@ -125,21 +128,21 @@ export function flowSignalsCompliance(t: TestApi, options: FlowSignalsCompliance
     })
 
     test('are empty when the engine is closed', async ({ signals, deleteRange, close }) => {
-      debtsOf(signals)
+      readBacklogs(signals)
       const deletion = deleteRange().catch(() => {})
       await close()
       await deletion
-      expect(signals.debts()).toEqual([])
+      expect(signals.backlogs()).toEqual([])
       await deleteRange().catch(() => {})
       expect(signals.rangeDeletionCount).toBe(0)
-      expect(signals.debts()).toEqual([])
+      expect(signals.backlogs()).toEqual([])
     })
   })
 }
 
 const isCount = (value: number): boolean => Number.isSafeInteger(value) && value >= 0
 
-const isBrakeLine = ({ slow, stop }: BrakeLine): boolean => slow > 0 && slow <= stop
+const isValidThreshold = ({ slow, stop }: WriteStallThreshold): boolean => slow > 0 && slow <= stop
 
-const pendingBytesOf = (debts: readonly TreeDebt[]): number =>
-  debts.reduce((sum, debt) => sum + debt.pendingCompactionBytes, 0)
+const pendingBytesOf = (backlogs: readonly CompactionBacklog[]): number =>
+  backlogs.reduce((sum, backlog) => sum + backlog.pendingCompactionBytes, 0)

@@ -36,7 +36,7 @@ export {
   type RaftLogEngineFixture,
   raftLogEngineCompliance,
 } from './raft-log-engine.ts'
-export { describeRaftLog, NaiveRaftLog, type NaiveRegion, RaftLogDice } from './raft-log-model.ts'
+export { describeRaftLog, RaftLogGenerator, ReferenceRaftLog, type ReferenceRegion } from './raft-log-model.ts'
 export { type RandomComplianceOptions, randomCompliance } from './random.ts'
 export { type RegionObserverComplianceOptions, regionObserverCompliance } from './region-observer.ts'
 export type { RegionObserverFixture } from './region-observer-fixture.ts'

@@ -41,7 +41,7 @@ export interface EngineTests {
   /** Returns the iterator's current key, or `invalid`. */
   at(iterator: EngineIterator): string | undefined
   /** Checks that the call throws a ClosedError, or rejects with one. */
-  refusesAsClosed(call: () => unknown): Promise<void>
+  expectClosedError(call: () => unknown): Promise<void>
 }
 
 export function engineTests(t: TestApi, options: KvEngineComplianceOptions): EngineTests {
@@ -75,7 +75,7 @@ export function engineTests(t: TestApi, options: KvEngineComplianceOptions): Eng
 
   const at = (iterator: EngineIterator) => (iterator.valid ? readable(iterator.key) : 'invalid')
 
-  const refusesAsClosed = async (call: () => unknown) => {
+  const expectClosedError = async (call: () => unknown) => {
     let thrown: unknown
     try {
       await call()
@@ -85,5 +85,5 @@ export function engineTests(t: TestApi, options: KvEngineComplianceOptions): Eng
     expect(thrown).toBeInstanceOf(ClosedError)
   }
 
-  return { test, get, keysIn, at, refusesAsClosed }
+  return { test, get, keysIn, at, expectClosedError }
 }

@@ -2,19 +2,19 @@ import { compareBytes, emptyBytes, equalBytes } from '../src/byte-order.ts'
 import { columnFamilies } from '../src/column-family.ts'
 import { toHex } from '../src/hex.ts'
 import type { EngineReader, EngineSnapshot, KvEngine } from '../src/kv-engine.ts'
-import { type Entry, NaiveEngine, SeededDice } from './kv-engine-model.ts'
+import { type Entry, ReferenceEngine, TestDataGenerator } from './kv-engine-model.ts'
 
 /**
  * Runs the same random operations on `engine`, which must be empty, and on a {@link ReferenceEngine}. Throws at the
  * first result that differs, with the seed and the operation in the message.
  */
 export async function runHistory(engine: KvEngine, seed: number, operationCount: number): Promise<void> {
-  const history = new History(engine, new SeededDice(seed))
+  const history = new History(engine, new TestDataGenerator(seed))
   for (let operation = 0; operation < operationCount; operation++) {
     try {
       await history.step()
     } catch (cause) {
-      throw new Error(`seed ${seed}, operation ${operation}, ${history.doing}: ${String(cause)}`, { cause })
+      throw new Error(`seed ${seed}, operation ${operation}, ${history.currentOperation}: ${String(cause)}`, { cause })
     }
   }
   await history.finish()
@@ -22,7 +22,7 @@ export async function runHistory(engine: KvEngine, seed: number, operationCount:
 
 interface Version {
   readonly reader: EngineReader
-  readonly twin: NaiveEngine
+  readonly reference: ReferenceEngine
 }
 
 /** Maximum number of open snapshots. At the limit, the next snapshot operation releases one. */
@@ -30,23 +30,23 @@ const maxSnapshotCount = 4
 
 class History {
   /** Describes the running operation, for error messages. */
-  doing = ''
+  currentOperation = ''
   readonly #engine: KvEngine
-  readonly #twin = new NaiveEngine()
-  readonly #dice: SeededDice
-  readonly #snapshots: { snapshot: EngineSnapshot; twin: NaiveEngine }[] = []
+  readonly #reference = new ReferenceEngine()
+  readonly #rng: TestDataGenerator
+  readonly #snapshots: { snapshot: EngineSnapshot; reference: ReferenceEngine }[] = []
 
-  constructor(engine: KvEngine, dice: SeededDice) {
+  constructor(engine: KvEngine, rng: TestDataGenerator) {
     this.#engine = engine
-    this.#dice = dice
+    this.#rng = rng
   }
 
   async step(): Promise<void> {
-    const die = this.#dice.below(20)
-    if (die < 6) await this.#write()
-    else if (die < 7) await this.#deleteRange()
-    else if (die < 9) this.#toggleSnapshot()
-    else if (die < 13) await this.#get()
+    const roll = this.#rng.below(20)
+    if (roll < 6) await this.#write()
+    else if (roll < 7) await this.#deleteRange()
+    else if (roll < 9) this.#toggleSnapshot()
+    else if (roll < 13) await this.#get()
     else await this.#walk()
   }
 
@@ -55,61 +55,61 @@ class History {
   }
 
   async #write(): Promise<void> {
-    this.doing = 'write'
+    this.currentOperation = 'write'
     // Start several writes concurrently: their order must hold even if the caller does not await each one.
     const writes: Promise<void>[] = []
-    for (let count = 1 + this.#dice.below(3); count > 0; count--) {
-      const batch = this.#dice.changes()
-      writes.push(this.#engine.write(batch, { sync: this.#dice.below(8) === 0 }))
-      this.#twin.write(batch)
+    for (let count = 1 + this.#rng.below(3); count > 0; count--) {
+      const batch = this.#rng.changes()
+      writes.push(this.#engine.write(batch, { sync: this.#rng.below(8) === 0 }))
+      this.#reference.write(batch)
     }
     await Promise.all(writes)
   }
 
   async #deleteRange(): Promise<void> {
-    const cf = this.#dice.pick(columnFamilies)
-    const start = this.#dice.below(8) === 0 ? emptyBytes : this.#dice.key()
-    const end = this.#dice.below(8) === 0 ? emptyBytes : this.#dice.key()
-    this.doing = `deleteRange ${cf} [${toHex(start)}, ${toHex(end)})`
-    const before = this.#dice.changes()
-    const after = this.#dice.changes()
+    const cf = this.#rng.pick(columnFamilies)
+    const start = this.#rng.below(8) === 0 ? emptyBytes : this.#rng.key()
+    const end = this.#rng.below(8) === 0 ? emptyBytes : this.#rng.key()
+    this.currentOperation = `deleteRange ${cf} [${toHex(start)}, ${toHex(end)})`
+    const before = this.#rng.changes()
+    const after = this.#rng.changes()
     await Promise.all([
       this.#engine.write(before, { sync: false }),
       this.#engine.deleteRange(cf, start, end, { sync: false }),
       this.#engine.write(after, { sync: false }),
     ])
-    this.#twin.write(before)
-    this.#twin.deleteRange(cf, start, end)
-    this.#twin.write(after)
+    this.#reference.write(before)
+    this.#reference.deleteRange(cf, start, end)
+    this.#reference.write(after)
   }
 
   #toggleSnapshot(): void {
-    this.doing = 'snapshot'
+    this.currentOperation = 'snapshot'
     if (this.#snapshots.length === maxSnapshotCount) {
-      const [oldest] = this.#snapshots.splice(this.#dice.below(maxSnapshotCount), 1)
+      const [oldest] = this.#snapshots.splice(this.#rng.below(maxSnapshotCount), 1)
       oldest!.snapshot.release()
     } else {
-      this.#snapshots.push({ snapshot: this.#engine.snapshot(), twin: this.#twin.snapshot() })
+      this.#snapshots.push({ snapshot: this.#engine.snapshot(), reference: this.#reference.snapshot() })
     }
   }
 
   #version(): Version {
-    const at = this.#dice.below(this.#snapshots.length + 1)
+    const at = this.#rng.below(this.#snapshots.length + 1)
     const taken = this.#snapshots[at]
     return taken === undefined
-      ? { reader: this.#engine, twin: this.#twin }
-      : { reader: taken.snapshot, twin: taken.twin }
+      ? { reader: this.#engine, reference: this.#reference }
+      : { reader: taken.snapshot, reference: taken.reference }
   }
 
   async #get(): Promise<void> {
-    const { reader, twin } = this.#version()
-    const cf = this.#dice.pick(columnFamilies)
-    const keys = Array.from({ length: 1 + this.#dice.below(5) }, () => this.#dice.key())
-    this.doing = `get ${cf} ${keys.map(toHex).join(' ')}`
+    const { reader, reference } = this.#version()
+    const cf = this.#rng.pick(columnFamilies)
+    const keys = Array.from({ length: 1 + this.#rng.below(5) }, () => this.#rng.key())
+    this.currentOperation = `get ${cf} ${keys.map(toHex).join(' ')}`
     const many = await reader.getMany(cf, keys)
     check(many.length === keys.length, `getMany returned ${many.length} values for ${keys.length} keys`)
     for (const [index, key] of keys.entries()) {
-      const expected = twin.get(cf, key)
+      const expected = reference.get(cf, key)
       checkValue(await reader.get(cf, key), expected, `get ${toHex(key)}`)
       checkValue(many[index], expected, `getMany ${toHex(key)}`)
     }
@@ -117,47 +117,47 @@ class History {
 
   /** Moves an iterator at random, interleaved with writes that it must not see. */
   async #walk(): Promise<void> {
-    const { reader, twin } = this.#version()
-    const cf = this.#dice.pick(columnFamilies)
-    const options = this.#dice.bounds()
-    const entries = twin.range(cf, options)
+    const { reader, reference } = this.#version()
+    const cf = this.#rng.pick(columnFamilies)
+    const options = this.#rng.bounds()
+    const entries = reference.range(cf, options)
     const iterator = reader.iterate(cf, options)
-    this.doing = `iterate ${cf} ${describeBounds(options)}`
+    this.currentOperation = `iterate ${cf} ${describeBounds(options)}`
     try {
       let at = -1
-      for (let moves = 1 + this.#dice.below(30); moves > 0; moves--) {
-        if (this.#dice.below(10) === 0) {
-          const batch = this.#dice.changes()
+      for (let moves = 1 + this.#rng.below(30); moves > 0; moves--) {
+        if (this.#rng.below(10) === 0) {
+          const batch = this.#rng.changes()
           await this.#engine.write(batch, { sync: false })
-          this.#twin.write(batch)
+          this.#reference.write(batch)
         }
         const onEntry = at >= 0 && at < entries.length
-        const die = onEntry ? this.#dice.below(20) : 16 + this.#dice.below(4)
+        const roll = onEntry ? this.#rng.below(20) : 16 + this.#rng.below(4)
         let found: boolean
-        if (die < 9) {
-          this.doing += ' next'
+        if (roll < 9) {
+          this.currentOperation += ' next'
           found = await iterator.next()
           at++
-        } else if (die < 16) {
-          this.doing += ' prev'
+        } else if (roll < 16) {
+          this.currentOperation += ' prev'
           found = await iterator.prev()
           at--
-        } else if (die === 16) {
-          const key = this.#dice.key()
-          this.doing += ` seek(${toHex(key)})`
+        } else if (roll === 16) {
+          const key = this.#rng.key()
+          this.currentOperation += ` seek(${toHex(key)})`
           found = await iterator.seek(key)
           at = firstFrom(entries, key)
-        } else if (die === 17) {
-          const key = this.#dice.key()
-          this.doing += ` seekForPrev(${toHex(key)})`
+        } else if (roll === 17) {
+          const key = this.#rng.key()
+          this.currentOperation += ` seekForPrev(${toHex(key)})`
           found = await iterator.seekForPrev(key)
           at = entries.findLastIndex(([present]) => compareBytes(present, key) <= 0)
-        } else if (die === 18) {
-          this.doing += ' first'
+        } else if (roll === 18) {
+          this.currentOperation += ' first'
           found = await iterator.seekToFirst()
           at = 0
         } else {
-          this.doing += ' last'
+          this.currentOperation += ' last'
           found = await iterator.seekToLast()
           at = entries.length - 1
         }

@@ -16,7 +16,7 @@ import type { TestApi } from './test-api.ts'
 /** Compliance tests for `EngineIterator`. */
 export function engineIteratorCompliance(t: TestApi, options: KvEngineComplianceOptions): void {
   const { describe, expect } = t
-  const { test, keysIn, at, refusesAsClosed } = engineTests(t, options)
+  const { test, keysIn, at, expectClosedError } = engineTests(t, options)
 
   describe('iterators', () => {
     const letters = ['b', 'd', 'f', 'h']
@@ -218,12 +218,12 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       iterator.close()
       iterator.close()
       expect(iterator.valid).toBe(false)
-      await refusesAsClosed(() => iterator.next())
-      await refusesAsClosed(() => iterator.prev())
-      await refusesAsClosed(() => iterator.seek(text('b')))
-      await refusesAsClosed(() => iterator.seekForPrev(text('b')))
-      await refusesAsClosed(() => iterator.seekToFirst())
-      await refusesAsClosed(() => iterator.seekToLast())
+      await expectClosedError(() => iterator.next())
+      await expectClosedError(() => iterator.prev())
+      await expectClosedError(() => iterator.seek(text('b')))
+      await expectClosedError(() => iterator.seekForPrev(text('b')))
+      await expectClosedError(() => iterator.seekToFirst())
+      await expectClosedError(() => iterator.seekToLast())
     })
 
     test('order keys bytewise and unsigned, prefixes first, with any bytes', async (engine) => {

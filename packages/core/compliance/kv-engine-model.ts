@@ -9,7 +9,7 @@ export type Entry = readonly [key: Uint8Array, value: Uint8Array]
  * A trivially correct reference implementation of `KvEngine`: one sorted array per column family, copied for each
  * snapshot.
  */
-export class NaiveEngine {
+export class ReferenceEngine {
   readonly #entries: Map<ColumnFamily, Entry[]>
 
   constructor(entries: ReadonlyMap<ColumnFamily, readonly Entry[]> = new Map()) {
@@ -50,13 +50,13 @@ export class NaiveEngine {
       )
   }
 
-  snapshot(): NaiveEngine {
-    return new NaiveEngine(this.#entries)
+  snapshot(): ReferenceEngine {
+    return new ReferenceEngine(this.#entries)
   }
 }
 
 /** Generates random test data from a seed, using xorshift32 (Marsaglia, 2003). */
-export class SeededDice {
+export class TestDataGenerator {
   #state: number
 
   /** `seed` is an integer in [1, 2^32). */

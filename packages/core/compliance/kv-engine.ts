@@ -12,7 +12,7 @@ import {
 } from './kv-engine-fixture.ts'
 import { runHistory } from './kv-engine-history.ts'
 import { engineIteratorCompliance } from './kv-engine-iterators.ts'
-import { SeededDice } from './kv-engine-model.ts'
+import { TestDataGenerator } from './kv-engine-model.ts'
 import type { TestApi } from './test-api.ts'
 
 export type { KvEngineComplianceOptions, KvEngineFixture } from './kv-engine-fixture.ts'
@@ -24,7 +24,7 @@ const historyOperationCount = 250
 /** Compliance suite for `KvEngine`. Tests every guarantee in its documentation. */
 export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOptions): void {
   const { describe, expect } = t
-  const { test, get, keysIn, refusesAsClosed } = engineTests(t, options)
+  const { test, get, keysIn, expectClosedError } = engineTests(t, options)
 
   describe('reads and writes', () => {
     test('reads written keys, and returns undefined for missing or deleted ones', async (engine) => {
@@ -107,13 +107,13 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
     })
 
     test('rejects a whole batch that contains an empty key', async (engine) => {
-      const refused = await Promise.resolve()
+      const rejected = await Promise.resolve()
         .then(() => engine.write([put('a'), put('')], unsynced))
         .then(
           () => false,
           () => true,
         )
-      expect(refused).toBe(true)
+      expect(rejected).toBe(true)
       expect(await keysIn(engine)).toEqual([])
       await engine.write([put('b')], unsynced)
       expect(await keysIn(engine)).toEqual(['b'])
@@ -219,11 +219,11 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       snapshot.release()
       snapshot.release()
       expect(iterator.valid).toBe(false)
-      await refusesAsClosed(() => iterator.next())
-      await refusesAsClosed(() => iterator.seekToFirst())
-      await refusesAsClosed(() => snapshot.get('default', text('a')))
-      await refusesAsClosed(() => snapshot.getMany('default', [text('a')]))
-      await refusesAsClosed(() => snapshot.iterate('default'))
+      await expectClosedError(() => iterator.next())
+      await expectClosedError(() => iterator.seekToFirst())
+      await expectClosedError(() => snapshot.get('default', text('a')))
+      await expectClosedError(() => snapshot.getMany('default', [text('a')]))
+      await expectClosedError(() => snapshot.iterate('default'))
       iterator.close()
       expect(await get(engine, 'a')).toBe('v')
     })
@@ -284,19 +284,19 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       await fromSnapshot.seekToFirst()
       await engine.close()
       await engine.close()
-      await refusesAsClosed(() => engine.get('default', text('a')))
-      await refusesAsClosed(() => engine.getMany('default', [text('a')]))
-      await refusesAsClosed(() => engine.iterate('default'))
-      await refusesAsClosed(() => engine.snapshot())
-      await refusesAsClosed(() => engine.write([put('b')], unsynced))
-      await refusesAsClosed(() => engine.syncWal())
-      await refusesAsClosed(() => engine.deleteRange('default', emptyBytes, emptyBytes, unsynced))
-      await refusesAsClosed(() => engine.approximateSizeBytes('default', emptyBytes, emptyBytes))
-      await refusesAsClosed(() => snapshot.get('default', text('a')))
-      await refusesAsClosed(() => snapshot.iterate('default'))
+      await expectClosedError(() => engine.get('default', text('a')))
+      await expectClosedError(() => engine.getMany('default', [text('a')]))
+      await expectClosedError(() => engine.iterate('default'))
+      await expectClosedError(() => engine.snapshot())
+      await expectClosedError(() => engine.write([put('b')], unsynced))
+      await expectClosedError(() => engine.syncWal())
+      await expectClosedError(() => engine.deleteRange('default', emptyBytes, emptyBytes, unsynced))
+      await expectClosedError(() => engine.approximateSizeBytes('default', emptyBytes, emptyBytes))
+      await expectClosedError(() => snapshot.get('default', text('a')))
+      await expectClosedError(() => snapshot.iterate('default'))
       for (const iterator of [fromEngine, fromSnapshot]) {
         expect(iterator.valid).toBe(false)
-        await refusesAsClosed(() => iterator.next())
+        await expectClosedError(() => iterator.next())
         iterator.close()
       }
       snapshot.release()
@@ -341,8 +341,8 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
 
     test('applies many concurrent writes in call order', async (engine) => {
       const seed = 4711
-      const dice = new SeededDice(seed)
-      const batches = Array.from({ length: 500 }, () => dice.changes())
+      const rng = new TestDataGenerator(seed)
+      const batches = Array.from({ length: 500 }, () => rng.changes())
       const last = new Map<string, string | undefined>()
       for (const change of batches.flat()) {
         last.set(`${change.cf} ${toHex(change.key)}`, change.type === 'put' ? toHex(change.value) : undefined)

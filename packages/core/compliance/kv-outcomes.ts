@@ -5,9 +5,9 @@ import type { KvComplianceOptions } from './kv-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
 /** The outcome reported to a writer. */
-type Told = 'written' | 'not written' | 'unknown' | { readonly otherError: unknown }
+type ReportedOutcome = 'written' | 'not written' | 'unknown' | { readonly otherError: unknown }
 
-async function write(kv: Kv, context: KvContext, key: Uint8Array): Promise<Told> {
+async function write(kv: Kv, context: KvContext, key: Uint8Array): Promise<ReportedOutcome> {
   try {
     await kv.write(context, [{ type: 'put', cf: 'default', key, value: key }])
     return 'written'
@@ -24,26 +24,26 @@ export function kvOutcomes({ it, expect }: TestApi, step: string, options: KvCom
     const context = { regionId: region.id }
     const keyOf = (index: number) => Uint8Array.of(0x61 + index)
     try {
-      const told = [await write(kv, context, keyOf(0))]
+      const reported = [await write(kv, context, keyOf(0))]
       // Some implementations acknowledge a write before it is applied, unless there was a recent read. This read makes
       // them wait, so that the writer sees an apply failure.
       const before = await kv.snapshot(context)
       before.release()
       faults!.failAt(step)
-      told.push(...(await Promise.all([1, 2].map((index) => write(kv, context, keyOf(index))))))
-      told.push(await write(kv, context, keyOf(3)))
-      expect(told[0]).toBe('written')
-      expect(told.filter((one) => typeof one === 'object')).toEqual([])
+      reported.push(...(await Promise.all([1, 2].map((index) => write(kv, context, keyOf(index))))))
+      reported.push(await write(kv, context, keyOf(3)))
+      expect(reported[0]).toBe('written')
+      expect(reported.filter((one) => typeof one === 'object')).toEqual([])
 
       const reopened = await faults!.reopen()
       const snapshot = await reopened.snapshot(context)
       const values = await snapshot.getMany(
         'default',
-        told.map((_, index) => keyOf(index)),
+        reported.map((_, index) => keyOf(index)),
       )
       snapshot.release()
       const found = values.map((value) => (value === undefined ? 'not written' : 'written'))
-      expect(told.map((one, index) => (one === 'unknown' ? one : found[index]))).toEqual(told)
+      expect(reported.map((one, index) => (one === 'unknown' ? one : found[index]))).toEqual(reported)
     } finally {
       await dispose()
     }

@@ -167,7 +167,9 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       expect(await contents(kv, context)).toEqual([])
     })
 
-    test('rejects a write that is two terms behind, because another peer may have been leader since', async ({ kv }, context) => {
+    test('rejects a write that is two terms behind, because another peer may have been leader since', async ({
+      kv,
+    }, context) => {
       const snapshot = await kv.snapshot(context)
       const { term } = snapshot
       snapshot.release()

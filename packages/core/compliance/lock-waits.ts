@@ -1,5 +1,5 @@
 import type { Instant } from '../src/clock.ts'
-import type { LockWait, LockWaitEnd, LockWaits } from '../src/lock-waits.ts'
+import type { LockWait, LockWaitResult, LockWaits } from '../src/lock-waits.ts'
 import type { TestApi } from './test-api.ts'
 
 /** An implementation without waiters, and its clock. Its own wait timeout must be at least 1,000 ms. */
@@ -20,76 +20,76 @@ export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOpti
   const { describe, it, expect } = t
   const key = (at: number) => Uint8Array.of(0x6b, at)
 
-  interface Scene extends LockWaitsFixture {
+  interface TestContext extends LockWaitsFixture {
     /**
      * Starts waiting for the lock of transaction `lockTs`. The result is stored in `results` under the waiter's start
      * timestamp.
      */
     begin(startTs: bigint, at: number, lockTs: bigint, wait?: Partial<LockWait>): Promise<void>
-    readonly ends: Map<bigint, LockWaitEnd>
+    readonly results: Map<bigint, LockWaitResult>
   }
 
-  const test = (name: string, body: (scene: Scene) => Promise<void>) =>
+  const test = (name: string, body: (ctx: TestContext) => Promise<void>) =>
     it(name, async () => {
       const fixture = await options.create()
-      const ends = new Map<bigint, LockWaitEnd>()
-      const begin: Scene['begin'] = async (startTs, at, lockTs, wait) => {
+      const results = new Map<bigint, LockWaitResult>()
+      const begin: TestContext['begin'] = async (startTs, at, lockTs, wait) => {
         const [isFirstLock, tag, deadline] = [false, new Uint8Array(0), fixture.now() + 1_000]
-        ends.set(
+        results.set(
           startTs,
           await fixture.waits.wait({ key: key(at), startTs, lockTs, isFirstLock, tag, deadline, ...wait }),
         )
       }
       if (fixture.waits.supports.waits) {
-        await body({ ...fixture, begin, ends })
+        await body({ ...fixture, begin, results })
         return
       }
       await begin(2n, 1, 1n)
       fixture.waits.release({ startTs: 1n, commitTs: 3n, keys: [key(1)] })
-      expect([...ends]).toEqual([[2n, { type: 'timeout' }]])
+      expect([...results]).toEqual([[2n, { type: 'timeout' }]])
     })
 
   describe('lock waits compliance', () => {
-    test('a release wakes only the waiters for its keys', async ({ waits, begin, ends, pass }) => {
+    test('a release wakes only the waiters for its keys', async ({ waits, begin, results, pass }) => {
       const all = [begin(20n, 1, 10n), begin(21n, 1, 10n), begin(22n, 2, 10n)]
       await pass(10)
-      expect([...ends]).toEqual([])
+      expect([...results]).toEqual([])
       waits.release({ startTs: 10n, commitTs: 15n, keys: [key(1), key(3)] })
       // The implementation decides when the second waiter wakes up.
       await pass(500)
-      expect([ends.get(20n), ends.get(21n), ends.get(22n)]).toEqual([
+      expect([results.get(20n), results.get(21n), results.get(22n)]).toEqual([
         { type: 'released', lockTs: 10n, commitTs: 15n },
         { type: 'released', lockTs: 10n, commitTs: 15n },
         undefined,
       ])
       await pass(1_000)
       await Promise.all(all)
-      expect(ends.get(22n)).toEqual({ type: 'timeout' })
+      expect(results.get(22n)).toEqual({ type: 'timeout' })
     })
 
-    test('the oldest transaction wakes first', async ({ waits, begin, ends, pass }) => {
+    test('the oldest transaction wakes first', async ({ waits, begin, results, pass }) => {
       const all = [begin(22n, 1, 10n), begin(20n, 1, 10n), begin(21n, 1, 10n)]
       await pass(1)
       waits.release({ startTs: 10n, commitTs: 0n, keys: [key(1)] })
       await pass(500)
       await Promise.all(all)
-      expect([...ends.keys()][0]).toBe(20n)
+      expect([...results.keys()][0]).toBe(20n)
     })
 
-    test('a wait times out at its deadline, and not before', async ({ begin, ends, now, pass }) => {
+    test('a wait times out at its deadline, and not before', async ({ begin, results, now, pass }) => {
       const wait = begin(20n, 1, 10n, { deadline: now() + 50 })
       await pass(49)
-      expect([...ends]).toEqual([])
+      expect([...results]).toEqual([])
       await pass(2)
       await wait
-      expect(ends.get(20n)).toEqual({ type: 'timeout' })
+      expect(results.get(20n)).toEqual({ type: 'timeout' })
       const late = begin(21n, 1, 10n, { deadline: now() - 1 })
       await pass(1)
       await late
-      expect(ends.get(21n)).toEqual({ type: 'timeout' })
+      expect(results.get(21n)).toEqual({ type: 'timeout' })
     })
 
-    test('a wait ends when its client cancels', async ({ begin, ends, pass }) => {
+    test('a wait ends when its client cancels', async ({ begin, results, pass }) => {
       const client = new AbortController()
       const wait = begin(20n, 1, 10n, { signal: client.signal })
       const gone = begin(21n, 1, 10n, { signal: AbortSignal.abort() })
@@ -97,16 +97,16 @@ export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOpti
       client.abort()
       await pass(1)
       await Promise.all([wait, gone])
-      expect([ends.get(20n), ends.get(21n)]).toEqual([{ type: 'timeout' }, { type: 'timeout' }])
+      expect([results.get(20n), results.get(21n)]).toEqual([{ type: 'timeout' }, { type: 'timeout' }])
     })
 
-    test('one of two transactions that wait for each other gets a deadlock', async ({ begin, ends, pass }) => {
+    test('one of two transactions that wait for each other gets a deadlock', async ({ begin, results, pass }) => {
       const all = [begin(20n, 1, 10n)]
       await pass(10)
       all.push(begin(10n, 2, 20n))
       await pass(100)
-      expect(ends.has(20n)).toBe(false)
-      const end = ends.get(10n)
+      expect(results.has(20n)).toBe(false)
+      const end = results.get(10n)
       if (end?.type !== 'deadlock') throw new Error(`expected a deadlock, got ${end?.type}`)
       expect(end.chain.map(({ startTs, waitsForTs, key: waited }) => [startTs, waitsForTs, [...waited]])).toEqual([
         [20n, 10n, [...key(1)]],

@@ -19,7 +19,7 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
   const { describe, it, expect } = t
   const all = new Uint8Array(0)
 
-  const holding = (name: string, body: (fixture: MemoryLocksFixture) => void) => {
+  const testIfSupported = (name: string, body: (fixture: MemoryLocksFixture) => void) => {
     it(name, async () => {
       const fixture = await options.create()
       if (fixture.locks.supports.holds) {
@@ -27,13 +27,13 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
         return
       }
       // An implementation that holds no locks must reject this one and stay empty.
-      expect(fixture.locks.acquire([{ key: key(1), lock: lock(1n) }])).toBe('refused')
+      expect(fixture.locks.acquire([{ key: key(1), lock: lock(1n) }])).toBe('rejected')
       expect(fixture.locks.get(key(1))).toBe(undefined)
-      expect(shown(fixture.locks)).toEqual([])
+      expect(lockedKeys(fixture.locks)).toEqual([])
     })
   }
 
-  const begun = (removal: LockRemoval | undefined): LockRemoval => {
+  const expectRemoval = (removal: LockRemoval | undefined): LockRemoval => {
     if (removal === undefined) throw new Error('beginRemoval returned undefined for an existing lock')
     return removal
   }
@@ -51,30 +51,30 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
       expect(locks.beginRemoval([])).toBe(undefined)
     })
 
-    holding('returns an acquired lock', ({ locks }) => {
+    testIfSupported('returns an acquired lock', ({ locks }) => {
       expect(locks.acquire([{ key: key(1), lock: lock(10n) }])).toBe('acquired')
       expect(locks.get(key(1))).toEqual(lock(10n))
       expect(locks.get(Uint8Array.of(...key(1), 0))).toBe(undefined)
       expect(locks.get(key(1).subarray(0, 1))).toBe(undefined)
     })
 
-    holding('replaces a lock of the same key', ({ locks }) => {
+    testIfSupported('replaces a lock of the same key', ({ locks }) => {
       locks.acquire([{ key: key(1), lock: lock(10n) }])
       expect(locks.acquire([{ key: key(1), lock: { ...lock(10n), forUpdateTs: 20n } }])).toBe('acquired')
       expect(locks.get(key(1))?.forUpdateTs).toBe(20n)
-      expect(shown(locks)).toEqual(['6B01'])
+      expect(lockedKeys(locks)).toEqual(['6B01'])
     })
 
-    holding('copies the buffers it is given', ({ locks }) => {
+    testIfSupported('copies the buffers it is given', ({ locks }) => {
       const mine = { key: key(1), lock: lock(10n) }
       locks.acquire([mine])
       mine.key.fill(0)
       mine.lock.primary.fill(0)
       expect(locks.get(key(1))).toEqual(lock(10n))
-      expect(shown(locks)).toEqual(['6B01'])
+      expect(lockedKeys(locks)).toEqual(['6B01'])
     })
 
-    holding('scans in key order, within bounds and limit', ({ locks }) => {
+    testIfSupported('scans in key order, within bounds and limit', ({ locks }) => {
       locks.acquire([5, 1, 9, 3, 7].map((at) => ({ key: key(at), lock: lock(BigInt(at)) })))
       const found = (start: Uint8Array, end: Uint8Array, limit: number) =>
         locks.scan(start, end, limit).map((each) => Number(each.lock.startTs))
@@ -85,52 +85,52 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
       expect(found(all, key(5), 100)).toEqual([1, 3])
       expect(found(key(6), key(7), 100)).toEqual([])
       expect(found(all, all, 0)).toEqual([])
-      expect(shown(locks)).toEqual(['6B01', '6B03', '6B05', '6B07', '6B09'])
+      expect(lockedKeys(locks)).toEqual(['6B01', '6B03', '6B05', '6B07', '6B09'])
     })
 
-    holding('acquires all locks or none', ({ locks, tooManyCount }) => {
+    testIfSupported('acquires all locks or none', ({ locks, tooManyCount }) => {
       if (tooManyCount === undefined) return
       locks.acquire([{ key: key(1), lock: lock(10n) }])
       const many = Array.from({ length: tooManyCount }, (_, index) => ({
         key: manyKey(index),
         lock: lock(BigInt(index)),
       }))
-      expect(locks.acquire(many)).toBe('refused')
-      expect(shown(locks)).toEqual(['6B01'])
+      expect(locks.acquire(many)).toBe('rejected')
+      expect(lockedKeys(locks)).toEqual(['6B01'])
       expect(locks.acquire([{ key: key(2), lock: lock(11n) }])).toBe('acquired')
     })
 
-    holding('frees capacity only once a removal has finished', ({ locks, tooManyCount }) => {
+    testIfSupported('frees capacity only once a removal has finished', ({ locks, tooManyCount }) => {
       if (tooManyCount === undefined) return
       let takenCount = 0
       while (takenCount < tooManyCount) {
-        if (locks.acquire([{ key: manyKey(takenCount), lock: lock(1n) }]) === 'refused') break
+        if (locks.acquire([{ key: manyKey(takenCount), lock: lock(1n) }]) === 'rejected') break
         takenCount++
       }
       expect(takenCount > 0 && takenCount < tooManyCount).toBe(true)
-      const removal = begun(locks.beginRemoval([manyKey(0)]))
-      expect(locks.acquire([{ key: manyKey(takenCount), lock: lock(1n) }])).toBe('refused')
+      const removal = expectRemoval(locks.beginRemoval([manyKey(0)]))
+      expect(locks.acquire([{ key: manyKey(takenCount), lock: lock(1n) }])).toBe('rejected')
       removal.finish()
       expect(locks.acquire([{ key: manyKey(takenCount), lock: lock(1n) }])).toBe('acquired')
-      expect(locks.acquire([{ key: manyKey(takenCount + 1), lock: lock(1n) }])).toBe('refused')
+      expect(locks.acquire([{ key: manyKey(takenCount + 1), lock: lock(1n) }])).toBe('rejected')
     })
 
-    holding('keeps a lock visible until its removal has finished', ({ locks }) => {
+    testIfSupported('keeps a lock visible until its removal has finished', ({ locks }) => {
       locks.acquire([1, 2, 3].map((at) => ({ key: key(at), lock: lock(BigInt(at)) })))
-      const removal = begun(locks.beginRemoval([key(2), key(3), key(4)]))
+      const removal = expectRemoval(locks.beginRemoval([key(2), key(3), key(4)]))
       expect(locks.get(key(2))?.startTs).toBe(2n)
-      expect(shown(locks)).toEqual(['6B01', '6B02', '6B03'])
+      expect(lockedKeys(locks)).toEqual(['6B01', '6B02', '6B03'])
       removal.finish()
       expect(locks.get(key(2))).toBe(undefined)
-      expect(shown(locks)).toEqual(['6B01'])
+      expect(lockedKeys(locks)).toEqual(['6B01'])
     })
 
-    holding('keeps a lock whose removal was not written', ({ locks }) => {
+    testIfSupported('keeps a lock whose removal was not written', ({ locks }) => {
       locks.acquire([{ key: key(1), lock: lock(1n) }])
-      begun(locks.beginRemoval([key(1)])).undo()
+      expectRemoval(locks.beginRemoval([key(1)])).undo()
       expect(locks.get(key(1))).toEqual(lock(1n))
-      begun(locks.beginRemoval([key(1)])).finish()
-      expect(shown(locks)).toEqual([])
+      expectRemoval(locks.beginRemoval([key(1)])).finish()
+      expect(lockedKeys(locks)).toEqual([])
     })
   })
 }
@@ -148,7 +148,7 @@ function lock(startTs: bigint): MemoryLock {
 }
 
 /** The keys of all locks, in hex. */
-function shown(locks: MemoryLocks): string[] {
+function lockedKeys(locks: MemoryLocks): string[] {
   const all = new Uint8Array(0)
   return locks.scan(all, all, 1_000).map((each) => toHex(each.key))
 }

@@ -12,7 +12,7 @@ export interface PlacementDriverFixture {
   /** Restarts PD from its durable data. The old object is no longer used. If omitted, restarts are not tested. */
   reopen?(): Promise<PlacementDriver>
   /** Waits for in-flight operators to arrive. If omitted, they must arrive within a few microtasks. */
-  ordersArrived?(): Promise<void>
+  operatorsArrived?(): Promise<void>
   dispose(): Promise<void> | void
 }
 

@@ -11,8 +11,11 @@ import {
   storeMeta,
   threeRegions,
 } from './placement-driver-fixture.ts'
-import { placementDriverOrders } from './placement-driver-orders.ts'
+import { placementDriverOperators } from './placement-driver-operators.ts'
 import type { TestApi } from './test-api.ts'
+
+/** In 1987: PD rejects safe points in the future. It is above 2^53, so rounding to a `number` would be detected. */
+const pastTimestamp = 2n ** 57n
 
 export type { PlacementDriverFixture } from './placement-driver-fixture.ts'
 
@@ -329,7 +332,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
         }))
     })
 
-    placementDriverOrders(t, using, rejects)
+    placementDriverOperators(t, using, rejects)
 
     describe('GC safe point', () => {
       it('never decreases', () =>
@@ -339,7 +342,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
             async (pd) => {
               await bootstrapped(pd)
               expect(await pd.gcSafePoint()).toBe(0n)
-              const safePoint = 2n ** 60n + 7n
+              const safePoint = pastTimestamp + 7n
               expect(await pd.updateGcSafePoint(safePoint)).toBe(safePoint)
               return safePoint
             },
@@ -357,7 +360,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
             subject,
             async (pd) => {
               await bootstrapped(pd)
-              const target = 2n ** 60n
+              const target = pastTimestamp
               expect(await pd.advanceTxnSafePoint(target)).toBe(target)
               expect(await pd.gcSafePoint()).toBe(0n)
               return target
@@ -392,13 +395,13 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
                 safePoint: 0n,
                 ttlSeconds: never,
               })
-              const moved = await pd.updateServiceSafePoint('gc_worker', 2n ** 60n, never)
+              const moved = await pd.updateServiceSafePoint('gc_worker', pastTimestamp, never)
               expect(moved.serviceId).toBe('backup')
               expect(moved.safePoint).toBe(100n)
               expect(moved.ttlSeconds > 900 && moved.ttlSeconds <= 1000).toBe(true)
             },
             async (pd) => {
-              const lowest = await pd.updateServiceSafePoint('changefeed', 2n ** 60n + 5n, 1000)
+              const lowest = await pd.updateServiceSafePoint('changefeed', pastTimestamp + 5n, 1000)
               expect([lowest.serviceId, lowest.safePoint]).toEqual(['backup', 100n])
             },
           ),

@@ -7,7 +7,7 @@ import {
   RaftLogGapError,
   RaftLogUnavailableError,
 } from '../src/raft-log-engine.ts'
-import { describeRaftLog, NaiveRaftLog, RaftLogDice } from './raft-log-model.ts'
+import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from './raft-log-model.ts'
 import type { TestApi } from './test-api.ts'
 
 /** An empty log engine to test. */
@@ -158,9 +158,9 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       const below = await failure(() => engine.entries(1, 10, 12))
       expect(below).toBeInstanceOf(RaftLogCompactedError)
       expect((below as RaftLogCompactedError).firstIndex).toBe(11)
-      const behind = await failure(() => engine.entries(1, 11, 14))
-      expect(behind).toBeInstanceOf(RaftLogUnavailableError)
-      expect((behind as RaftLogUnavailableError).lastIndex).toBe(12)
+      const beyond = await failure(() => engine.entries(1, 11, 14))
+      expect(beyond).toBeInstanceOf(RaftLogUnavailableError)
+      expect((beyond as RaftLogUnavailableError).lastIndex).toBe(12)
     })
 
     test('appended inside the log replace its entire tail', async (engine) => {
@@ -335,16 +335,16 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
 
   describe('purge', () => {
     test('does not change readable data, and returns only existing regions', async (engine) => {
-      const twin = new NaiveRaftLog()
-      const dice = new RaftLogDice(99)
+      const reference = new ReferenceRaftLog()
+      const rng = new RaftLogGenerator(99)
       for (let round = 0; round < 30; round++) {
-        const changes = dice.changes(twin)
-        if (twin.write(changes)) await engine.write(changes, unsynced)
+        const changes = rng.changes(reference)
+        if (reference.write(changes)) await engine.write(changes, unsynced)
         else await failure(() => engine.write(changes, unsynced))
         if (round % 10 !== 9) continue
         const named = await engine.purge()
         expect(named.every((id) => engine.regions().includes(id))).toBe(true)
-        expect(await describeRaftLog(engine)).toEqual(twin.describe())
+        expect(await describeRaftLog(engine)).toEqual(reference.describe())
       }
       expect(engine.usedBytes() > 0).toBe(true)
     })
@@ -415,31 +415,31 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
     for (const seed of historySeeds) {
       test(`match the reference implementation (seed ${seed})`, async (first, fixture) => {
         let engine = first
-        const twin = new NaiveRaftLog()
-        const dice = new RaftLogDice(seed)
+        const reference = new ReferenceRaftLog()
+        const rng = new RaftLogGenerator(seed)
         for (let step = 0; step < historyStepCount; step++) {
           const writes: Promise<boolean>[] = []
           const fits: boolean[] = []
           // Start several writes concurrently: their order must hold even if the caller does not await each one.
-          for (let count = 1 + dice.below(3); count > 0; count--) {
-            const changes = dice.changes(twin)
-            const write = engine.write(changes, { sync: dice.below(4) === 0 })
+          for (let count = 1 + rng.below(3); count > 0; count--) {
+            const changes = rng.changes(reference)
+            const write = engine.write(changes, { sync: rng.below(4) === 0 })
             writes.push(
               write.then(
                 () => true,
                 () => false,
               ),
             )
-            fits.push(twin.write(changes))
+            fits.push(reference.write(changes))
           }
           const where = `seed ${seed}, step ${step}`
           expect([where, ...(await Promise.all(writes))]).toEqual([where, ...fits])
-          const die = dice.below(20)
-          if (die === 0) await engine.purge()
-          if (die < 3 || step === historyStepCount - 1) {
-            expect([where, ...(await describeRaftLog(engine))]).toEqual([where, ...twin.describe()])
+          const roll = rng.below(20)
+          if (roll === 0) await engine.purge()
+          if (roll < 3 || step === historyStepCount - 1) {
+            expect([where, ...(await describeRaftLog(engine))]).toEqual([where, ...reference.describe()])
           }
-          if (die === 19 && fixture.reopen !== undefined && engine.supports.durable) {
+          if (roll === 19 && fixture.reopen !== undefined && engine.supports.durable) {
             await engine.close()
             engine = await fixture.reopen()
           }

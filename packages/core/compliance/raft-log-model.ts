@@ -1,9 +1,9 @@
 import { toHex } from '../src/hex.ts'
 import type { RaftLogChange, RaftLogEngine } from '../src/raft-log-engine.ts'
-import { SeededDice } from './kv-engine-model.ts'
+import { TestDataGenerator } from './kv-engine-model.ts'
 
-/** A region in a {@link NaiveRaftLog}. */
-export interface NaiveRegion {
+/** A region in a {@link ReferenceRaftLog}. */
+export interface ReferenceRegion {
   firstIndex: number
   entries: Uint8Array[]
   /** The region's values by their keys in hex. */
@@ -11,39 +11,39 @@ export interface NaiveRegion {
 }
 
 /** A trivially correct reference implementation of `RaftLogEngine`. */
-export class NaiveRaftLog {
-  readonly regions: Map<number, NaiveRegion>
+export class ReferenceRaftLog {
+  readonly regions: Map<number, ReferenceRegion>
 
-  constructor(regions: ReadonlyMap<number, NaiveRegion> = new Map()) {
+  constructor(regions: ReadonlyMap<number, ReferenceRegion> = new Map()) {
     this.regions = new Map(regions)
   }
 
   /** A copy that later writes do not change. Copying the map is enough, because a write replaces regions and does not modify them. */
-  copy(): NaiveRaftLog {
-    return new NaiveRaftLog(this.regions)
+  copy(): ReferenceRaftLog {
+    return new ReferenceRaftLog(this.regions)
   }
 
   /** Applies the changes and returns true. If any of them is invalid, applies none and returns false. */
   write(changes: readonly RaftLogChange[]): boolean {
-    const copies = new Map<number, NaiveRegion | undefined>()
-    const look = (id: number): NaiveRegion | undefined => {
+    const copies = new Map<number, ReferenceRegion | undefined>()
+    const lookup = (id: number): ReferenceRegion | undefined => {
       if (!copies.has(id)) {
         const present = this.regions.get(id)
         copies.set(id, present && { ...present, entries: [...present.entries], values: new Map(present.values) })
       }
       return copies.get(id)
     }
-    const region = (id: number): NaiveRegion => {
-      const made = look(id) ?? { firstIndex: 0, entries: [], values: new Map() }
+    const region = (id: number): ReferenceRegion => {
+      const made = lookup(id) ?? { firstIndex: 0, entries: [], values: new Map() }
       copies.set(id, made)
       return made
     }
     for (const change of changes) {
       if (change.type === 'clean') copies.set(change.regionId, undefined)
       else if (change.type === 'put') region(change.regionId).values.set(toHex(change.key), change.value)
-      else if (change.type === 'delete') look(change.regionId)?.values.delete(toHex(change.key))
+      else if (change.type === 'delete') lookup(change.regionId)?.values.delete(toHex(change.key))
       else if (change.type === 'compact') {
-        const log = look(change.regionId)
+        const log = lookup(change.regionId)
         const dropped = log === undefined ? 0 : Math.min(log.entries.length, change.index - log.firstIndex)
         if (log !== undefined && dropped > 0) {
           log.entries = log.entries.slice(dropped)
@@ -121,17 +121,17 @@ function digest(bytes: Uint8Array): string {
 }
 
 /** Generates random changes for a few regions. Most of them are valid. */
-export class RaftLogDice {
-  readonly #dice: SeededDice
+export class RaftLogGenerator {
+  readonly #rng: TestDataGenerator
   readonly #regionCount: number
 
   constructor(seed: number, regionCount = 5) {
-    this.#dice = new SeededDice(seed)
+    this.#rng = new TestDataGenerator(seed)
     this.#regionCount = regionCount
   }
 
   below(bound: number): number {
-    return this.#dice.below(bound)
+    return this.#rng.below(bound)
   }
 
   regionId(): number {
@@ -141,11 +141,11 @@ export class RaftLogDice {
   }
 
   key(): Uint8Array {
-    return this.#dice.key()
+    return this.#rng.key()
   }
 
   payload(): Uint8Array {
-    const length = this.#dice.pick([0, 1, 7, 30, 200, 200, 1500])
+    const length = this.#rng.pick([0, 1, 7, 30, 200, 200, 1500])
     const payload = new Uint8Array(length)
     const repeats = this.below(2) === 0
     for (let at = 0; at < length; at++) payload[at] = repeats && at > 16 ? payload[at - 13]! : this.below(256)
@@ -156,12 +156,12 @@ export class RaftLogDice {
    * Generates one write for a log with the contents of `reference`. Occasionally a change is invalid because it leaves
    * a gap.
    */
-  changes(twin: NaiveRaftLog): RaftLogChange[] {
+  changes(reference: ReferenceRaftLog): RaftLogChange[] {
     // Track the first and next index of each region, because validity depends on the earlier changes in this write.
     const ends = new Map<number, { first: number; next: number } | undefined>()
     const end = (id: number) => {
       if (!ends.has(id)) {
-        const log = twin.regions.get(id)
+        const log = reference.regions.get(id)
         const first = log?.firstIndex ?? 0
         ends.set(id, log && log.entries.length > 0 ? { first, next: first + log.entries.length } : undefined)
       }
@@ -170,8 +170,8 @@ export class RaftLogDice {
     return Array.from({ length: 1 + this.below(4) }, (): RaftLogChange => {
       const regionId = this.regionId()
       const log = end(regionId)
-      const die = this.below(24)
-      if (die < 14) {
+      const roll = this.below(24)
+      if (roll < 14) {
         const entries = Array.from({ length: this.below(5) }, () => this.payload())
         let firstIndex = log?.next ?? 1 + this.below(50)
         if (log !== undefined && this.below(4) === 0) firstIndex = log.first + this.below(log.next - log.first + 1)
@@ -184,9 +184,9 @@ export class RaftLogDice {
         }
         return { type: 'append', regionId, firstIndex, entries }
       }
-      if (die < 18) return { type: 'put', regionId, key: this.key(), value: this.payload() }
-      if (die < 20) return { type: 'delete', regionId, key: this.key() }
-      if (die < 23) {
+      if (roll < 18) return { type: 'put', regionId, key: this.key(), value: this.payload() }
+      if (roll < 20) return { type: 'delete', regionId, key: this.key() }
+      if (roll < 23) {
         const index = log === undefined ? this.below(10) : log.first + this.below(log.next - log.first + 3)
         if (log !== undefined)
           ends.set(regionId, index < log.next ? { first: Math.max(index, log.first), next: log.next } : undefined)

@@ -1,4 +1,4 @@
-import { below, fraction, type Random } from '../src/random.ts'
+import { type Random, randomBelow, randomFraction } from '../src/random.ts'
 import type { TestApi } from './test-api.ts'
 
 export interface RandomComplianceOptions {
@@ -66,8 +66,8 @@ export function randomCompliance(t: TestApi, options: RandomComplianceOptions): 
       const counts = new Array<number>(10).fill(0)
       let sum = 0
       for (let draw = 0; draw < drawCount; draw++) {
-        counts[below(random, 10)]!++
-        sum += fraction(random)
+        counts[randomBelow(random, 10)]!++
+        sum += randomFraction(random)
       }
       // Standard deviations: 54 for a count, 0.0016 for the mean.
       for (const count of counts) expect(Math.abs(count - drawCount / 10) < 400).toBe(true)

@@ -29,7 +29,7 @@ export interface RegionObserverFixture {
    */
   transferAway(regionId: RegionId): Promise<void>
   /** Starts a leader transfer to a store that never takes over. Resolves once the transfer has been aborted. */
-  offerInVain(regionId: RegionId): Promise<void>
+  failTransfer(regionId: RegionId): Promise<void>
   /** Makes the observed store lead a region that another store leads. */
   winLeadership(regionId: RegionId): Promise<void>
   /** Splits a region in two. The observed store eventually leads both. */
@@ -49,11 +49,11 @@ export interface RegionObserverFixture {
 /** Records the events it receives, and checks that the regions always cover the same range without gaps or overlaps. */
 export class RegionListener implements RegionObserver {
   /** Received events, such as `begin 1`, `before 1` and `split 1`. Writes are not included. */
-  readonly heard: string[] = []
+  readonly received: string[] = []
   readonly writes: (AppliedWrite & { readonly regionId: RegionId })[] = []
   readonly changes: RegionChange[] = []
   /** The terms of the regions that this store leads. */
-  readonly led = new Map<RegionId, Term>()
+  readonly leaderTerms = new Map<RegionId, Term>()
   readonly regions: Map<RegionId, Region>
   /** The events after which the regions had a gap or an overlap. */
   readonly gaps: string[] = []
@@ -62,27 +62,27 @@ export class RegionListener implements RegionObserver {
     this.regions = new Map([[first.id, first]])
   }
 
-  onBeginLeading({ id }: Region, term: Term): void {
-    this.heard.push(`begin ${id}`)
-    this.led.set(id, term)
+  onBecomeLeader({ id }: Region, term: Term): void {
+    this.received.push(`begin ${id}`)
+    this.leaderTerms.set(id, term)
   }
 
-  onEndLeading({ id }: Region): void {
-    this.heard.push(`end ${id}`)
-    this.led.delete(id)
+  onLoseLeadership({ id }: Region): void {
+    this.received.push(`end ${id}`)
+    this.leaderTerms.delete(id)
   }
 
-  beforeHandOver({ id }: Region): void {
-    this.heard.push(`before ${id}`)
+  beforeHandover({ id }: Region): void {
+    this.received.push(`before ${id}`)
   }
 
-  onHandOverEnd({ id }: Region): void {
-    this.heard.push(`kept ${id}`)
+  onHandoverAborted({ id }: Region): void {
+    this.received.push(`kept ${id}`)
   }
 
   onRegionChange(change: RegionChange): void {
     const { type, region } = change
-    this.heard.push(`${type} ${region.id}`)
+    this.received.push(`${type} ${region.id}`)
     this.changes.push(change)
     this.regions.set(region.id, region)
     if (type === 'split') for (const created of change.created) this.regions.set(created.id, created)

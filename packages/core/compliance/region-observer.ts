@@ -1,6 +1,6 @@
 import type { Kv, KvSnapshot, Modify } from '../src/kv.ts'
 import type { RegionId } from '../src/region.ts'
-import type { WriteBeforeHandOver } from '../src/region-observer.ts'
+import type { WriteBeforeHandover } from '../src/region-observer.ts'
 import { RegionListener, type RegionObserverFixture } from './region-observer-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
@@ -17,7 +17,7 @@ const readable = (bytes: Uint8Array | undefined): string | undefined =>
   bytes === undefined ? undefined : String.fromCharCode(...bytes)
 const put = (key: string, value: string): Modify => ({ type: 'put', cf: 'default', key: text(key), value: text(value) })
 
-function described(change: Modify): string {
+function formatChange(change: Modify): string {
   if (change.type === 'delete-range') return `${readable(change.start)}..${readable(change.end)}`
   return change.type === 'put' ? `${readable(change.key)}=${readable(change.value)}` : `-${readable(change.key)}`
 }
@@ -26,7 +26,7 @@ function described(change: Modify): string {
 export function regionObserverCompliance(t: TestApi, options: RegionObserverComplianceOptions): void {
   const { describe, it, expect } = t
 
-  interface Scene extends RegionObserverFixture {
+  interface TestContext extends RegionObserverFixture {
     readonly listener: RegionListener
     until(condition: () => boolean): Promise<void>
     /** The first snapshot that `kv` serves. */
@@ -34,7 +34,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
     read(kv: Kv, regionId: RegionId, key: string): Promise<string | undefined>
   }
 
-  const test = (name: string, body: (scene: Scene) => Promise<void>): void =>
+  const test = (name: string, body: (ctx: TestContext) => Promise<void>): void =>
     it(name, async () => {
       const fixture = await options.create()
       const listener = new RegionListener(fixture.region)
@@ -72,33 +72,33 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
     })
 
   /** Splits the region at `m`. Returns the ids of the new region and the old one. */
-  const splitInTwo = async ({ region, split, settle, listener, until }: Scene): Promise<[RegionId, RegionId]> => {
+  const splitInTwo = async ({ region, split, settle, listener, until }: TestContext): Promise<[RegionId, RegionId]> => {
     await settle(split(region.id, text('m')))
-    await until(() => listener.led.size === 2)
+    await until(() => listener.leaderTerms.size === 2)
     return [[...listener.regions.keys()].find((id) => id !== region.id)!, region.id]
   }
 
   describe('a region observer', () => {
-    test('is notified of current leaders on registration, and of nothing after removal', async (scene) => {
-      const { region, observe, kv, settle, listener, transferAway } = scene
-      expect(listener.heard).toEqual([`begin ${region.id}`])
+    test('is notified of current leaders on registration, and of nothing after removal', async (ctx) => {
+      const { region, observe, kv, settle, listener, transferAway } = ctx
+      expect(listener.received).toEqual([`begin ${region.id}`])
       const other = new RegionListener(region)
       const unobserve = observe(other)
-      expect(other.led).toEqual(listener.led)
+      expect(other.leaderTerms).toEqual(listener.leaderTerms)
       unobserve()
       await settle(kv.write({ regionId: region.id }, [put('a', '1')]))
       await settle(transferAway(region.id))
-      expect([other.heard, other.writes]).toEqual([[`begin ${region.id}`], []])
+      expect([other.received, other.writes]).toEqual([[`begin ${region.id}`], []])
     })
 
-    test('is notified of leadership before the region serves a request', async (scene) => {
-      const { region, kv, settle, listener, transferAway, winLeadership, firstSnapshot } = scene
-      const before = listener.led.get(region.id)!
+    test('is notified of leadership before the region serves a request', async (ctx) => {
+      const { region, kv, settle, listener, transferAway, winLeadership, firstSnapshot } = ctx
+      const before = listener.leaderTerms.get(region.id)!
       await settle(transferAway(region.id))
-      expect(listener.heard).toEqual([`begin ${region.id}`, `before ${region.id}`, `end ${region.id}`])
+      expect(listener.received).toEqual([`begin ${region.id}`, `before ${region.id}`, `end ${region.id}`])
       const won = winLeadership(region.id)
       const snapshot = await firstSnapshot(kv, region.id)
-      expect(listener.led.get(region.id)).toBe(snapshot.term)
+      expect(listener.leaderTerms.get(region.id)).toBe(snapshot.term)
       expect(snapshot.term).toBeGreaterThan(before)
       snapshot.release()
       await settle(won)
@@ -106,21 +106,21 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
   })
 
   describe('before a handover', () => {
-    test('writes of an observer are visible in the first snapshot of the next leader', async (scene) => {
-      const { region, observe, elsewhere, settle, transferAway, read } = scene
-      observe({ beforeHandOver: (_, write) => write([put('kept', '1')]) })
-      observe({ beforeHandOver: (_, write) => write([put('also', '2')]) })
+    test('writes of an observer are visible in the first snapshot of the next leader', async (ctx) => {
+      const { region, observe, elsewhere, settle, transferAway, read } = ctx
+      observe({ beforeHandover: (_, write) => write([put('kept', '1')]) })
+      observe({ beforeHandover: (_, write) => write([put('also', '2')]) })
       const moved = transferAway(region.id)
       expect(await read(elsewhere, region.id, 'kept')).toBe('1')
       expect(await read(elsewhere, region.id, 'also')).toBe('2')
       await settle(moved)
     })
 
-    test('writes of an observer are ordered after in-flight writes', async (scene) => {
-      const { region, observe, kv, elsewhere, settle, transferAway, read } = scene
+    test('writes of an observer are ordered after in-flight writes', async (ctx) => {
+      const { region, observe, kv, elsewhere, settle, transferAway, read } = ctx
       const begun: Promise<void>[] = []
       observe({
-        beforeHandOver(_, write) {
+        beforeHandover(_, write) {
           begun.push(kv.write({ regionId: region.id }, [put('a', 'begun')]))
           return write([put('a', 'kept')])
         },
@@ -130,16 +130,16 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       await settle(Promise.all([moved, ...begun]))
     })
 
-    test('an observer may delay it while the region serves reads and writes', async (scene) => {
-      const { region, observe, kv, pass, settle, listener, transferAway, read } = scene
+    test('an observer may delay it while the region serves reads and writes', async (ctx) => {
+      const { region, observe, kv, pass, settle, listener, transferAway, read } = ctx
       let go = () => {}
-      let asked: WriteBeforeHandOver | undefined
+      let observerWrite: WriteBeforeHandover | undefined
       const ready = new Promise<void>((resolve) => {
         go = resolve
       })
       observe({
-        beforeHandOver(_, write) {
-          asked = write
+        beforeHandover(_, write) {
+          observerWrite = write
           return ready
         },
       })
@@ -147,42 +147,46 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       for (let count = 0; count < 100; count++) await pass()
       await settle(kv.write({ regionId: region.id }, [put('a', '1')]))
       expect(await read(kv, region.id, 'a')).toBe('1')
-      await settle(asked!([put('a', '2')]))
+      await settle(observerWrite!([put('a', '2')]))
       expect(await read(kv, region.id, 'a')).toBe('2')
-      expect(listener.heard).toEqual([`begin ${region.id}`, `before ${region.id}`])
+      expect(listener.received).toEqual([`begin ${region.id}`, `before ${region.id}`])
       go()
       await settle(moved)
-      expect(listener.heard.at(-1)).toBe(`end ${region.id}`)
+      expect(listener.received.at(-1)).toBe(`end ${region.id}`)
     })
 
-    test('an observer can prevent it, and is notified that it was aborted', async (scene) => {
-      const { region, observe, kv, settle, listener, transferAway, until, read } = scene
-      const refusal = new Error('not now')
-      const unobserve = observe({ beforeHandOver: () => Promise.reject(refusal) })
+    test('an observer can prevent it, and is notified that it was aborted', async (ctx) => {
+      const { region, observe, kv, settle, listener, transferAway, until, read } = ctx
+      const rejection = new Error('not now')
+      const unobserve = observe({ beforeHandover: () => Promise.reject(rejection) })
       const outcome = await settle(transferAway(region.id).catch((error: unknown) => error))
-      expect(outcome).toBe(refusal)
-      await until(() => listener.heard.includes(`kept ${region.id}`))
+      expect(outcome).toBe(rejection)
+      await until(() => listener.received.includes(`kept ${region.id}`))
       expect(await read(kv, region.id, 'a')).toBe(undefined)
       unobserve()
       await settle(transferAway(region.id))
-      expect(listener.heard.slice(1)).toEqual(['before', 'kept', 'before', 'end'].map((word) => `${word} ${region.id}`))
+      expect(listener.received.slice(1)).toEqual(
+        ['before', 'kept', 'before', 'end'].map((word) => `${word} ${region.id}`),
+      )
     })
   })
 
   describe('a failed leader transfer', () => {
-    test('is reported as aborted, and the next one is announced again', async (scene) => {
-      const { region, kv, settle, listener, offerInVain, transferAway, until } = scene
-      await settle(offerInVain(region.id))
-      await until(() => listener.heard.includes(`kept ${region.id}`))
+    test('is reported as aborted, and the next one is announced again', async (ctx) => {
+      const { region, kv, settle, listener, failTransfer, transferAway, until } = ctx
+      await settle(failTransfer(region.id))
+      await until(() => listener.received.includes(`kept ${region.id}`))
       await settle(kv.write({ regionId: region.id }, [put('a', '1')]))
       await settle(transferAway(region.id))
-      expect(listener.heard.slice(1)).toEqual(['before', 'kept', 'before', 'end'].map((word) => `${word} ${region.id}`))
+      expect(listener.received.slice(1)).toEqual(
+        ['before', 'kept', 'before', 'end'].map((word) => `${word} ${region.id}`),
+      )
     })
   })
 
   describe('the writes of a region', () => {
-    test('are reported once each, in order, after they are applied', async (scene) => {
-      const { region, observe, kv, stored, settle, listener, until } = scene
+    test('are reported once each, in order, after they are applied', async (ctx) => {
+      const { region, observe, kv, stored, settle, listener, until } = ctx
       const context = { regionId: region.id, epoch: region.epoch }
       const seen: Promise<readonly [string, string | undefined]>[] = []
       observe({
@@ -201,41 +205,41 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       writes.push([{ type: 'delete', cf: 'default', key: text('a') }])
       writes.push([{ type: 'delete-range', cf: 'default', start: text('k'), end: text('l') }])
       const old = { regionId: region.id, epoch: { ...region.epoch, version: region.epoch.version - 1 } }
-      const refused = Promise.resolve()
+      const rejected = Promise.resolve()
         .then(() => kv.write(old, [put('b', '1')]))
         .catch(() => 'rejected')
       for (const half of [writes.slice(0, 40), writes.slice(40)]) {
         await settle(Promise.all(half.map((changes) => kv.write(context, changes))))
         await until(() => listener.writes.length >= (half.length === 40 ? 40 : writes.length))
       }
-      expect(await settle(refused)).toBe('rejected')
-      expect(listener.writes.map(({ changes }) => changes.map(described))).toEqual(
-        writes.map((changes) => changes.map(described)),
+      expect(await settle(rejected)).toBe('rejected')
+      expect(listener.writes.map(({ changes }) => changes.map(formatChange))).toEqual(
+        writes.map((changes) => changes.map(formatChange)),
       )
       const indexes = listener.writes.map(({ index }) => index)
       expect(indexes).toEqual([...new Set(indexes)].sort((left, right) => left - right))
-      expect(new Set(listener.writes.map(({ term }) => term))).toEqual(new Set([listener.led.get(region.id)]))
+      expect(new Set(listener.writes.map(({ term }) => term))).toEqual(new Set([listener.leaderTerms.get(region.id)]))
       const found = await settle(Promise.all(seen))
       expect(found.map(([, value]) => value)).toEqual(found.map(([value]) => value))
     })
 
-    test('are also reported on a follower', async (scene) => {
-      const { region, elsewhere, settle, listener, transferAway, firstSnapshot, until } = scene
+    test('are also reported on a follower', async (ctx) => {
+      const { region, elsewhere, settle, listener, transferAway, firstSnapshot, until } = ctx
       await settle(transferAway(region.id))
       const snapshot = await firstSnapshot(elsewhere, region.id)
       snapshot.release()
       await settle(elsewhere.write({ regionId: region.id }, [put('a', '1')]))
       await until(() => listener.writes.length > 0)
       expect(listener.writes).toMatchObject([{ regionId: region.id, term: snapshot.term }])
-      expect(listener.writes[0]!.changes.map(described)).toEqual(['a=1'])
+      expect(listener.writes[0]!.changes.map(formatChange)).toEqual(['a=1'])
     })
   })
 
   describe('a region change', () => {
-    test('by a split is reported with all new regions, before they have a leader', async (scene) => {
-      const { region, kv, settle, listener, until } = scene
-      const [left, right] = await splitInTwo(scene)
-      expect(listener.heard).toEqual([`begin ${right}`, `split ${right}`, `begin ${left}`])
+    test('by a split is reported with all new regions, before they have a leader', async (ctx) => {
+      const { region, kv, settle, listener, until } = ctx
+      const [left, right] = await splitInTwo(ctx)
+      expect(listener.received).toEqual([`begin ${right}`, `split ${right}`, `begin ${left}`])
       expect(listener.changes).toMatchObject([{ type: 'split', region: { id: right }, created: [{ id: left }] }])
       expect(listener.regions.get(left)).toMatchObject({ startKey: region.startKey, endKey: text('m') })
       expect(listener.regions.get(right)).toMatchObject({ startKey: text('m'), endKey: region.endKey })
@@ -243,35 +247,35 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       await settle(kv.write({ regionId: right }, [put('z', '2')]))
       await until(() => listener.writes.length === 2)
       expect(new Set(listener.writes.map(({ regionId }) => regionId))).toEqual(new Set([left, right]))
-      const snapshot = await scene.firstSnapshot(kv, left)
+      const snapshot = await ctx.firstSnapshot(kv, left)
       expect(snapshot.region).toEqual(listener.regions.get(left))
       snapshot.release()
     })
 
-    test('by a merge is reported after the source steps down, and observers can write to the source first', async (scene) => {
-      const { observe, kv, settle, listener, merge, until, read } = scene
-      const [source, target] = await splitInTwo(scene)
+    test('by a merge is reported after the source steps down, and observers can write to the source first', async (ctx) => {
+      const { observe, kv, settle, listener, merge, until, read } = ctx
+      const [source, target] = await splitInTwo(ctx)
       await settle(kv.write({ regionId: source }, [put('a', '1')]))
-      observe({ beforeHandOver: ({ id }, write) => (id === source ? write([put('kept', '2')]) : undefined) })
-      const from = listener.heard.length
+      observe({ beforeHandover: ({ id }, write) => (id === source ? write([put('kept', '2')]) : undefined) })
+      const from = listener.received.length
       await settle(merge(source, target))
       await until(() => listener.regions.size === 1)
       expect(await read(kv, target, 'kept')).toBe('2')
       expect(await read(kv, target, 'a')).toBe('1')
-      expect(listener.heard.slice(from)).toEqual([
+      expect(listener.received.slice(from)).toEqual([
         `before ${source}`,
         `epoch ${source}`,
         `end ${source}`,
         `merge ${target}`,
       ])
       expect(listener.changes.at(-1)).toMatchObject({ region: { id: target }, source: { id: source } })
-      const snapshot = await scene.firstSnapshot(kv, target)
+      const snapshot = await ctx.firstSnapshot(kv, target)
       expect(snapshot.region).toEqual(listener.regions.get(target))
       snapshot.release()
     })
 
-    test('by a Raft snapshot is reported once the engine has the data', async (scene) => {
-      const { region, observe, stored, settle, listener, transferAway, restore, elsewhere, until } = scene
+    test('by a Raft snapshot is reported once the engine has the data', async (ctx) => {
+      const { region, observe, stored, settle, listener, transferAway, restore, elsewhere, until } = ctx
       if (restore === undefined) return
       const seen: Promise<string | undefined>[] = []
       observe({
@@ -283,10 +287,10 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       await settle(restore(region.id, [put('missed', '1')]))
       await until(() => seen.length > 0)
       expect(await settle(seen[0]!)).toBe('1')
-      expect(listener.heard.at(-1)).toBe(`snapshot ${region.id}`)
-      expect(listener.writes.flatMap(({ changes }) => changes.map(described)).includes('missed=1')).toBe(false)
+      expect(listener.received.at(-1)).toBe(`snapshot ${region.id}`)
+      expect(listener.writes.flatMap(({ changes }) => changes.map(formatChange)).includes('missed=1')).toBe(false)
       await settle(elsewhere.write({ regionId: region.id }, [put('later', '2')]))
-      await until(() => listener.writes.some(({ changes }) => described(changes[0]!) === 'later=2'))
+      await until(() => listener.writes.some(({ changes }) => formatChange(changes[0]!) === 'later=2'))
     })
   })
 }

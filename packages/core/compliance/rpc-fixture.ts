@@ -62,12 +62,12 @@ export async function failureOf(call: () => MaybePromise<unknown>): Promise<unkn
 }
 
 /** A promise that a callback can resolve. */
-export interface Awaited<T> {
+export interface Deferred<T> {
   readonly promise: Promise<T>
   resolve(value: T): void
 }
 
-export function awaited<T>(): Awaited<T> {
+export function deferred<T>(): Deferred<T> {
   let resolve: (value: T) => void = () => {}
   const promise = new Promise<T>((settle) => {
     resolve = settle
@@ -82,7 +82,7 @@ export function aborted(signal: AbortSignal): Promise<void> {
 }
 
 /** What a caller has received from a stream. */
-export interface Heard<T> {
+export interface Received<T> {
   readonly messages: T[]
   /** How many times the `onEnd` callback has run. */
   readonly endCount: () => number
@@ -90,9 +90,9 @@ export interface Heard<T> {
   readonly end: Promise<RpcStatusError | undefined>
 }
 
-export function listen<T>(stream: RpcCallStream<never, T>, onMessage?: (message: T) => void): Heard<T> {
+export function listen<T>(stream: RpcCallStream<never, T>, onMessage?: (message: T) => void): Received<T> {
   const messages: T[] = []
-  const end = awaited<RpcStatusError | undefined>()
+  const end = deferred<RpcStatusError | undefined>()
   let endCount = 0
   stream.onMessage((message) => {
     messages.push(message)

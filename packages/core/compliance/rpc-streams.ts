@@ -2,7 +2,7 @@ import { ClosedError } from '../src/errors.ts'
 import { RpcStatusError, rpcStatus, streaming, unary } from '../src/rpc-service.ts'
 import {
   aborted,
-  awaited,
+  deferred,
   echo,
   failureOf,
   listen,
@@ -28,43 +28,43 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
     it('carry messages in order in both directions, and end after the last', () =>
       serving(options, [echoes], async ({ rpc, address }) => {
         const stream = rpc.stream(address, chat)
-        const heard = listen(stream)
+        const received = listen(stream)
         pump(
           stream,
           3000,
           (index) => `${index}`,
           () => stream.halfClose(),
         )
-        expect(await heard.end).toBe(undefined)
-        expect(heard.messages).toEqual(texts(3000))
-        expect(heard.endCount()).toBe(1)
+        expect(await received.end).toBe(undefined)
+        expect(received.messages).toEqual(texts(3000))
+        expect(received.endCount()).toBe(1)
         // Calls after the end have no effect.
         expect(stream.write('late')).toBe(true)
         stream.halfClose()
         stream.cancel()
         stream.pause()
         stream.resume()
-        expect(heard.messages.length).toBe(3000)
+        expect(received.messages.length).toBe(3000)
       }))
 
     it('are isolated from each other and from unary calls', () =>
       serving(options, [echoes, unary(echo, (request) => request)], async ({ rpc, address }) => {
         const streams = texts(20).map((name) => {
           const stream = rpc.stream(address, chat)
-          const heard = listen(stream)
+          const received = listen(stream)
           pump(
             stream,
             100,
             (index) => `${name} ${index}`,
             () => stream.halfClose(),
           )
-          return { name, heard }
+          return { name, received }
         })
-        const answers = await Promise.all(texts(50).map((message) => rpc.unary(address, echo, message)))
-        expect(answers).toEqual(texts(50))
-        for (const { name, heard } of streams) {
-          expect(await heard.end).toBe(undefined)
-          expect(heard.messages).toEqual(texts(100, `${name} `))
+        const responses = await Promise.all(texts(50).map((message) => rpc.unary(address, echo, message)))
+        expect(responses).toEqual(texts(50))
+        for (const { name, received } of streams) {
+          expect(await received.end).toBe(undefined)
+          expect(received.messages).toEqual(texts(100, `${name} `))
         }
       }))
 
@@ -76,7 +76,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         const notice = () => {
           calledInside ||= isInside
         }
-        const end = awaited<void>()
+        const end = deferred<void>()
         stream.onMessage(() => {
           notice()
           isInside = true
@@ -107,12 +107,12 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       })
       return serving(options, [countdown], async ({ rpc, address }) => {
         const stream = rpc.stream(address, textMethod('Countdown', 'bidi'))
-        const heard = listen(stream)
+        const received = listen(stream)
         stream.write('a')
         stream.write('b')
         stream.halfClose()
-        expect(await heard.end).toBe(undefined)
-        expect(heard.messages).toEqual(texts(10, 'b'))
+        expect(await received.end).toBe(undefined)
+        expect(received.messages).toEqual(texts(10, 'b'))
       })
     })
 
@@ -126,10 +126,10 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       })
       return serving(options, [one], async ({ rpc, address }) => {
         const stream = rpc.stream(address, first)
-        const heard = listen(stream)
+        const received = listen(stream)
         for (const message of texts(5)) stream.write(message)
-        expect(await heard.end).toBe(undefined)
-        expect(heard.messages).toEqual(['0'])
+        expect(await received.end).toBe(undefined)
+        expect(received.messages).toEqual(['0'])
       })
     })
 
@@ -144,11 +144,11 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       return serving(options, [counts], async ({ rpc, address }) => {
         for (const wanted of [0, 1, 200]) {
           const stream = rpc.stream(address, count)
-          const heard = listen(stream)
+          const received = listen(stream)
           stream.write(`${wanted}`)
           stream.halfClose()
-          expect(await heard.end).toBe(undefined)
-          expect(heard.messages).toEqual(texts(wanted))
+          expect(await received.end).toBe(undefined)
+          expect(received.messages).toEqual(texts(wanted))
         }
       })
     })
@@ -165,11 +165,11 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       })
       return serving(options, [joins], async ({ rpc, address }) => {
         const stream = rpc.stream(address, join)
-        const heard = listen(stream)
+        const received = listen(stream)
         for (const part of ['a', 'b', 'c']) stream.write(part)
         stream.halfClose()
-        expect(await heard.end).toBe(undefined)
-        expect(heard.messages).toEqual(['a+b+c'])
+        expect(await received.end).toBe(undefined)
+        expect(received.messages).toEqual(['a+b+c'])
         const empty = rpc.stream(address, join)
         const nothing = listen(empty)
         empty.halfClose()
@@ -188,13 +188,13 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       })
       return serving(options, [fails], async ({ rpc, address }) => {
         const stream = rpc.stream(address, chat)
-        const heard = listen(stream)
+        const received = listen(stream)
         stream.write('fail')
-        const error = await heard.end
+        const error = await received.end
         expect(error instanceof RpcStatusError).toBe(true)
         expect(error).toMatchObject({ status: rpcStatus.failedPrecondition, message: 'not bootstrapped' })
-        expect(heard.messages).toEqual(['fail'])
-        expect(heard.endCount()).toBe(1)
+        expect(received.messages).toEqual(['fail'])
+        expect(received.endCount()).toBe(1)
       })
     })
 
@@ -215,11 +215,11 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         const first = listen(rpc.stream(address, broken))
         expect(await first.end).toMatchObject({ status: rpcStatus.internal, message: 'boom' })
         const stream = rpc.stream(address, chat)
-        const heard = listen(stream)
+        const received = listen(stream)
         stream.write('good')
         stream.write('bad')
-        expect(await heard.end).toMatchObject({ status: rpcStatus.internal, message: 'boom later' })
-        expect(heard.messages).toEqual(['good'])
+        expect(await received.end).toMatchObject({ status: rpcStatus.internal, message: 'boom later' })
+        expect(received.messages).toEqual(['good'])
       })
     })
 
@@ -228,32 +228,32 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         const missing = listen(rpc.stream(address, textMethod('Missing', 'bidi')))
         expect(await missing.end).toMatchObject({ status: rpcStatus.unimplemented })
         const dead = rpc.stream(deadAddress, chat)
-        const heard = listen(dead)
+        const received = listen(dead)
         dead.write('a')
-        expect(await heard.end).toMatchObject({ status: rpcStatus.unavailable })
-        expect(heard.endCount()).toBe(1)
+        expect(await received.end).toMatchObject({ status: rpcStatus.unavailable })
+        expect(received.endCount()).toBe(1)
       }))
 
     it('carry metadata', () => {
-      const answers = streaming(chat, (stream) => {
+      const responses = streaming(chat, (stream) => {
         stream.write(`${stream.metadata('who')}`)
         stream.end()
       })
-      return serving(options, [answers], async ({ rpc, address }) => {
-        const heard = listen(rpc.stream(address, chat, { metadata: { who: 'me' } }))
-        expect(await heard.end).toBe(undefined)
-        expect(heard.messages).toEqual(['me'])
+      return serving(options, [responses], async ({ rpc, address }) => {
+        const received = listen(rpc.stream(address, chat, { metadata: { who: 'me' } }))
+        expect(await received.end).toBe(undefined)
+        expect(received.messages).toEqual(['me'])
       })
     })
 
     it('are terminated by cancel, abort and deadline, notify the handler, and deliver nothing afterwards', () => {
-      const toldOf: string[] = []
-      let told = awaited<void>()
+      const notifiedOf: string[] = []
+      let notified = deferred<void>()
       const holds = streaming(chat, (stream) => {
         stream.onMessage((message) => {
           aborted(stream.signal).then(() => {
-            toldOf.push(message)
-            told.resolve()
+            notifiedOf.push(message)
+            notified.resolve()
           })
           stream.write(message)
         })
@@ -264,30 +264,30 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
           {
             name: 'cancel',
             options: {},
-            giveUp: (stream: { cancel(): void }) => stream.cancel(),
+            cancel: (stream: { cancel(): void }) => stream.cancel(),
             status: rpcStatus.cancelled,
           },
           {
             name: 'abort',
             options: { signal: abort.signal },
-            giveUp: () => abort.abort(),
+            cancel: () => abort.abort(),
             status: rpcStatus.cancelled,
           },
-          { name: 'deadline', options: { timeoutMs: 200 }, giveUp: () => {}, status: rpcStatus.deadlineExceeded },
+          { name: 'deadline', options: { timeoutMs: 200 }, cancel: () => {}, status: rpcStatus.deadlineExceeded },
         ]
         for (const way of ways) {
-          told = awaited<void>()
+          notified = deferred<void>()
           const stream = rpc.stream(address, chat, way.options)
-          const heard = listen(stream, () => way.giveUp(stream))
+          const received = listen(stream, () => way.cancel(stream))
           stream.write(way.name)
-          const error = await heard.end
+          const error = await received.end
           expect(error instanceof RpcStatusError).toBe(true)
           expect(error).toMatchObject({ status: way.status })
-          await told.promise
-          expect(heard.messages).toEqual([way.name])
-          expect(heard.endCount()).toBe(1)
+          await notified.promise
+          expect(received.messages).toEqual([way.name])
+          expect(received.endCount()).toBe(1)
         }
-        expect(toldOf).toEqual(ways.map(({ name }) => name))
+        expect(notifiedOf).toEqual(ways.map(({ name }) => name))
       })
     })
 
@@ -301,9 +301,9 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         const gone = listen(rpc.stream(address, chat, { signal: AbortSignal.abort() }))
         expect(await gone.end).toMatchObject({ status: rpcStatus.cancelled })
         const stream = rpc.stream(address, chat)
-        const heard = listen(stream)
+        const received = listen(stream)
         stream.halfClose()
-        expect(await heard.end).toBe(undefined)
+        expect(await received.end).toBe(undefined)
         expect(callCount).toBe(1)
       })
     })
@@ -313,30 +313,30 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       const bulk = rawMethod('Bulk', 'bidi')
       const resume = textMethod('Resume', 'unary')
       const received: number[] = []
-      let goOn = () => {}
+      let resumeStream = () => {}
       const methods = [
         unary(echo, (request) => request),
         unary(resume, (request) => {
-          goOn()
+          resumeStream()
           return request
         }),
         streaming(bulk, (stream) => {
           stream.pause()
-          goOn = () => stream.resume()
+          resumeStream = () => stream.resume()
           stream.onMessage((message) => received.push(indexOf(message)))
           stream.onHalfClose(() => stream.end())
         }),
       ]
       return serving(options, methods, async ({ rpc, address }) => {
         const stream = rpc.stream(address, bulk)
-        const heard = listen(stream)
+        const call = listen(stream)
         const progress = pump(stream, messageCount, numbered, () => stream.halfClose())
         // These round trips give the stream time to transfer all the messages it can.
         for (let trip = 0; trip < 50; trip++) await rpc.unary(address, echo, '-')
         expect(received.length).toBe(0)
         expect(progress.written() < messageCount).toBe(true)
         await rpc.unary(address, resume, '-')
-        expect(await heard.end).toBe(undefined)
+        expect(await call.end).toBe(undefined)
         expect(received).toEqual(Array.from({ length: messageCount }, (_, index) => index))
       })
     })
@@ -355,48 +355,48 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       ]
       return serving(options, methods, async ({ rpc, address }) => {
         const stream = rpc.stream(address, bulk)
-        const heard = listen(stream)
+        const received = listen(stream)
         stream.pause()
         stream.write(new Uint8Array(1))
         stream.halfClose()
         for (let trip = 0; trip < 50; trip++) await rpc.unary(address, echo, '-')
-        expect(heard.messages.length).toBe(0)
+        expect(received.messages.length).toBe(0)
         expect(written() > 0).toBe(true)
         expect(written() < messageCount).toBe(true)
         stream.resume()
-        expect(await heard.end).toBe(undefined)
-        expect(heard.messages.map(indexOf)).toEqual(Array.from({ length: messageCount }, (_, index) => index))
+        expect(await received.end).toBe(undefined)
+        expect(received.messages.map(indexOf)).toEqual(Array.from({ length: messageCount }, (_, index) => index))
       })
     })
 
     it('fail with UNAVAILABLE when the server stops, and notify their handlers', () => {
-      const told = awaited<void>()
+      const notified = deferred<void>()
       const holds = streaming(chat, (stream) => {
-        aborted(stream.signal).then(told.resolve)
+        aborted(stream.signal).then(notified.resolve)
         stream.onMessage((message) => stream.write(message))
       })
       return serving(options, [holds], async (fixture) => {
         const stream = fixture.rpc.stream(fixture.address, chat)
-        const arrived = awaited<void>()
-        const heard = listen(stream, () => arrived.resolve())
+        const arrived = deferred<void>()
+        const received = listen(stream, () => arrived.resolve())
         stream.write('a')
         await arrived.promise
         await fixture.stopServer()
-        expect(await heard.end).toMatchObject({ status: rpcStatus.unavailable })
-        expect(heard.endCount()).toBe(1)
-        await told.promise
+        expect(await received.end).toMatchObject({ status: rpcStatus.unavailable })
+        expect(received.endCount()).toBe(1)
+        await notified.promise
       })
     })
 
     it('end with CANCELLED on close, after which no stream can be started', () =>
       serving(options, [echoes], async ({ rpc, address }) => {
         const stream = rpc.stream(address, chat)
-        const arrived = awaited<void>()
-        const heard = listen(stream, () => arrived.resolve())
+        const arrived = deferred<void>()
+        const received = listen(stream, () => arrived.resolve())
         stream.write('a')
         await arrived.promise
         await rpc.close()
-        expect(await heard.end).toMatchObject({ status: rpcStatus.cancelled })
+        expect(await received.end).toMatchObject({ status: rpcStatus.cancelled })
         expect((await failureOf(async () => void rpc.stream(address, chat))) instanceof ClosedError).toBe(true)
       }))
   })

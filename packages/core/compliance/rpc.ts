@@ -4,7 +4,7 @@ import { RpcStatusError, rpcStatus, unary } from '../src/rpc-service.ts'
 import { systemClock } from '../src/system-clock.ts'
 import {
   aborted,
-  awaited,
+  deferred,
   echo,
   failureOf,
   type RpcComplianceOptions,
@@ -32,10 +32,10 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
           [echoes, unary(later, async (request) => `later ${request}`)],
           async ({ rpc, address }) => {
             expect(await rpc.unary(address, echo, 'a')).toBe('a')
-            const answers = await Promise.all(
+            const responses = await Promise.all(
               Array.from({ length: 300 }, (_, index) => rpc.unary(address, index % 2 === 0 ? echo : later, `${index}`)),
             )
-            expect(answers).toEqual(
+            expect(responses).toEqual(
               Array.from({ length: 300 }, (_, index) => (index % 2 === 0 ? `${index}` : `later ${index}`)),
             )
           },
@@ -44,30 +44,30 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
 
       it('carry metadata to the handler, and nothing that was not sent', () => {
         const whoAmI = textMethod('WhoAmI', 'unary')
-        const answer = unary(whoAmI, (_request, call) => `${call.metadata('who')} ${call.metadata('constructor')}`)
-        return serving(options, [answer], async ({ rpc, address }) => {
+        const response = unary(whoAmI, (_request, call) => `${call.metadata('who')} ${call.metadata('constructor')}`)
+        return serving(options, [response], async ({ rpc, address }) => {
           expect(await rpc.unary(address, whoAmI, '-', { metadata: { who: 'me' } })).toBe('me undefined')
           expect(await rpc.unary(address, whoAmI, '-')).toBe('undefined undefined')
         })
       })
 
       it('fail with the status and message that the handler throws or rejects with', () => {
-        const refuse = textMethod('Reject', 'unary')
-        const refuseLater = textMethod('RejectLater', 'unary')
+        const reject = textMethod('Reject', 'unary')
+        const rejectLater = textMethod('RejectLater', 'unary')
         const text = 'mismatch cluster id, need 1 but got 2 – größer'
         const methods = [
-          unary(refuse, () => {
+          unary(reject, () => {
             throw new RpcStatusError(rpcStatus.failedPrecondition, text)
           }),
-          unary(refuseLater, async () => {
+          unary(rejectLater, async () => {
             throw new RpcStatusError(rpcStatus.resourceExhausted, text)
           }),
         ]
         return serving(options, methods, async ({ rpc, address }) => {
-          const first = await failureOf(() => rpc.unary(address, refuse, '-'))
+          const first = await failureOf(() => rpc.unary(address, reject, '-'))
           expect(first instanceof RpcStatusError).toBe(true)
           expect(first).toMatchObject({ status: rpcStatus.failedPrecondition, message: text })
-          const second = await failureOf(() => rpc.unary(address, refuseLater, '-'))
+          const second = await failureOf(() => rpc.unary(address, rejectLater, '-'))
           expect(second instanceof RpcStatusError).toBe(true)
           expect(second).toMatchObject({ status: rpcStatus.resourceExhausted, message: text })
         })
@@ -104,11 +104,11 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
 
       it('time out at their deadline, and notify the handler', () => {
         const never = textMethod('Never', 'unary')
-        const told = awaited<void>()
+        const notified = deferred<void>()
         const methods = [
           echoes,
           unary(never, (_request, call) => {
-            aborted(call.signal).then(told.resolve)
+            aborted(call.signal).then(notified.resolve)
             return new Promise<string>(() => {})
           }),
         ]
@@ -117,7 +117,7 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
           await rpc.unary(address, echo, '-')
           const error = await failureOf(() => rpc.unary(address, never, '-', { timeoutMs: 100 }))
           expect(error).toMatchObject({ status: rpcStatus.deadlineExceeded })
-          await told.promise
+          await notified.promise
           const passed = await failureOf(() => rpc.unary(address, echo, '-', { timeoutMs: 0 }))
           expect(passed).toMatchObject({ status: rpcStatus.deadlineExceeded })
           expect(await rpc.unary(address, echo, 'in time', { timeoutMs: 60_000 })).toBe('in time')
@@ -126,11 +126,11 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
 
       it('end with CANCELLED when the caller aborts, and notify the handler', () => {
         const never = textMethod('Never', 'unary')
-        const arrived = awaited<void>()
-        const told = awaited<void>()
+        const arrived = deferred<void>()
+        const notified = deferred<void>()
         const methods = [
           unary(never, (_request, call) => {
-            aborted(call.signal).then(told.resolve)
+            aborted(call.signal).then(notified.resolve)
             arrived.resolve()
             return new Promise<string>(() => {})
           }),
@@ -141,7 +141,7 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
           await arrived.promise
           abort.abort()
           expect(await call).toMatchObject({ status: rpcStatus.cancelled })
-          await told.promise
+          await notified.promise
         })
       })
 
@@ -167,9 +167,9 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
         return serving(options, [unary(mirror, (bytes) => bytes.slice())], async ({ rpc, address }) => {
           expect((await rpc.unary(address, mirror, new Uint8Array(0))).length).toBe(0)
           const message = Uint8Array.from({ length: 8 * 1024 ** 2 - 64 }, (_, index) => (index * 31) % 251)
-          const answer = await rpc.unary(address, mirror, message.slice())
-          expect(answer.length).toBe(message.length)
-          expect(answer.every((byte, index) => byte === message[index])).toBe(true)
+          const response = await rpc.unary(address, mirror, message.slice())
+          expect(response.length).toBe(message.length)
+          expect(response.every((byte, index) => byte === message[index])).toBe(true)
         })
       })
     })
@@ -177,7 +177,7 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
     describe('a server that stops', () => {
       it('fails in-flight calls with UNAVAILABLE, and is reachable again after a restart', () => {
         const never = textMethod('Never', 'unary')
-        const arrived = awaited<void>()
+        const arrived = deferred<void>()
         const methods = [
           echoes,
           unary(never, () => {
@@ -194,8 +194,8 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
           expect(error instanceof RpcStatusError).toBe(true)
           expect(error).toMatchObject({ status: rpcStatus.unavailable })
           for (let attempt = 0; attempt < 3; attempt++) {
-            const refused = await failureOf(() => rpc.unary(address, echo, '-'))
-            expect(refused).toMatchObject({ status: rpcStatus.unavailable })
+            const rejected = await failureOf(() => rpc.unary(address, echo, '-'))
+            expect(rejected).toMatchObject({ status: rpcStatus.unavailable })
           }
           await fixture.startServer()
           // The implementation may back off before it reconnects.
@@ -216,12 +216,12 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
     describe('close', () => {
       it('cancels in-flight calls, notifies their handlers, rejects later calls, and is idempotent', () => {
         const never = textMethod('Never', 'unary')
-        const arrived = awaited<void>()
-        const told = awaited<void>()
+        const arrived = deferred<void>()
+        const notified = deferred<void>()
         const methods = [
           echoes,
           unary(never, (_request, call) => {
-            aborted(call.signal).then(told.resolve)
+            aborted(call.signal).then(notified.resolve)
             arrived.resolve()
             return new Promise<string>(() => {})
           }),
@@ -231,7 +231,7 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
           await arrived.promise
           await rpc.close()
           expect(await running).toMatchObject({ status: rpcStatus.cancelled })
-          await told.promise
+          await notified.promise
           expect((await failureOf(() => rpc.unary(address, echo, '-'))) instanceof ClosedError).toBe(true)
           await rpc.close()
         })

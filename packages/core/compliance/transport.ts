@@ -1,6 +1,6 @@
 import {
   type SnapshotChunks,
-  SnapshotCutError,
+  SnapshotInterruptedError,
   type Transport,
   type TransportReceiver,
   unreachableIntervalMs,
@@ -31,7 +31,7 @@ export interface TransportComplianceOptions {
 class Listener implements TransportReceiver {
   readonly messages: string[] = []
   readonly snapshots: string[] = []
-  readonly cuts: unknown[] = []
+  readonly interruptions: unknown[] = []
   readonly unreachable: number[] = []
 
   onMessage(from: number, message: Uint8Array): void {
@@ -43,7 +43,7 @@ class Listener implements TransportReceiver {
     try {
       for await (const chunk of chunks) content += readable(chunk)
     } catch (error) {
-      this.cuts.push(error)
+      this.interruptions.push(error)
       throw error
     }
     this.snapshots.push(`${from} ${readable(header)} ${content}`)
@@ -70,8 +70,8 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
   interface Pair {
     readonly one: Transport
     readonly two: Transport
-    readonly heardByOne: Listener
-    readonly heardByTwo: Listener
+    readonly receivedByOne: Listener
+    readonly receivedByTwo: Listener
     readonly fixture: TransportFixture
   }
 
@@ -79,11 +79,11 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
     it(name, async () => {
       const fixture = await options.create()
       const [one, two] = [await fixture.connect(1), await fixture.connect(2)]
-      const heardByOne = new Listener()
-      one.start(heardByOne)
+      const receivedByOne = new Listener()
+      one.start(receivedByOne)
       two.start(second)
       try {
-        await body({ one, two, heardByOne, heardByTwo: second, fixture })
+        await body({ one, two, receivedByOne, receivedByTwo: second, fixture })
       } finally {
         await one.close()
         await two.close()
@@ -92,92 +92,102 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
     })
 
   describe('messages', () => {
-    test('arrive with the ID of their sender, in both directions', async ({ one, two, heardByOne, heardByTwo, fixture }) => {
+    test('arrive with the ID of their sender, in both directions', async ({
+      one,
+      two,
+      receivedByOne,
+      receivedByTwo,
+      fixture,
+    }) => {
       expect([one.storeId, two.storeId]).toEqual([1, 2])
       expect(one.send(2, 7, bytes('to two'))).toBe(true)
       expect(two.send(1, 8, bytes('to one'))).toBe(true)
       await fixture.settle()
-      expect(heardByTwo.messages).toEqual(['1 to two'])
-      expect(heardByOne.messages).toEqual(['2 to one'])
+      expect(receivedByTwo.messages).toEqual(['1 to two'])
+      expect(receivedByOne.messages).toEqual(['2 to one'])
       expect(one.counts()).toEqual({ sentCount: 1, droppedCount: 0 })
     })
 
-    test('of a region keep their order', async ({ one, heardByTwo, fixture }) => {
+    test('of a region keep their order', async ({ one, receivedByTwo, fixture }) => {
       const all = Array.from({ length: Math.min(50, options.maxQueueCount) }, (_, at) => `message ${at}`)
       for (const [at, text] of all.entries()) {
         one.send(2, 7, bytes(text))
         if (at % 10 === 9) one.flush()
       }
       await fixture.settle()
-      expect(heardByTwo.messages).toEqual(all.map((text) => `1 ${text}`))
+      expect(receivedByTwo.messages).toEqual(all.map((text) => `1 ${text}`))
     })
 
-    test('are never delivered synchronously', async ({ one, heardByTwo, fixture }) => {
+    test('are never delivered synchronously', async ({ one, receivedByTwo, fixture }) => {
       one.send(2, 7, bytes('later'))
       one.flush()
-      expect(heardByTwo.messages).toEqual([])
+      expect(receivedByTwo.messages).toEqual([])
       await fixture.settle()
-      expect(heardByTwo.messages.length).toBe(1)
+      expect(receivedByTwo.messages.length).toBe(1)
     })
 
-    test('may be empty or contain any bytes', async ({ one, heardByTwo, fixture }) => {
+    test('may be empty or contain any bytes', async ({ one, receivedByTwo, fixture }) => {
       const all = Uint8Array.from({ length: 256 }, (_, at) => at)
       one.send(2, 2 ** 53 - 1, all)
       one.send(2, 1, new Uint8Array(0))
       await fixture.settle()
-      expect([...heardByTwo.messages].sort()).toEqual(['1 ', `1 ${readable(all)}`])
+      expect([...receivedByTwo.messages].sort()).toEqual(['1 ', `1 ${readable(all)}`])
     })
 
-    test('are dropped and counted when the queue is full', async ({ one, heardByTwo, fixture }) => {
-      const answers = Array.from({ length: options.maxQueueCount + 10 }, () => one.send(2, 7, bytes('x')))
-      expect(answers.filter((isTaken) => !isTaken).length).toBe(10)
+    test('are dropped and counted when the queue is full', async ({ one, receivedByTwo, fixture }) => {
+      const results = Array.from({ length: options.maxQueueCount + 10 }, () => one.send(2, 7, bytes('x')))
+      expect(results.filter((isAccepted) => !isAccepted).length).toBe(10)
       await fixture.settle()
-      expect(heardByTwo.messages.length).toBe(options.maxQueueCount)
+      expect(receivedByTwo.messages.length).toBe(options.maxQueueCount)
       expect(one.counts()).toEqual({ sentCount: options.maxQueueCount, droppedCount: 10 })
       expect(one.send(2, 7, bytes('accepted again'))).toBe(true)
     })
 
-    test('to an unknown store are dropped, with rate-limited notifications', async ({ one, heardByOne, fixture }) => {
+    test('to an unknown store are dropped, with rate-limited notifications', async ({
+      one,
+      receivedByOne,
+      fixture,
+    }) => {
       for (let time = 0; time < 3; time++) {
         one.send(9, 7, bytes('first attempt'))
         await fixture.settle()
       }
-      expect(heardByOne.unreachable).toEqual([9])
+      expect(receivedByOne.unreachable).toEqual([9])
       expect(one.counts()).toEqual({ sentCount: 0, droppedCount: 3 })
       await fixture.pass(unreachableIntervalMs)
       one.send(9, 7, bytes('later attempt'))
       await fixture.settle()
-      expect(heardByOne.unreachable).toEqual([9, 9])
+      expect(receivedByOne.unreachable).toEqual([9, 9])
     })
 
-    test('reach a store that has reconnected', async ({ one, two, heardByTwo, fixture }) => {
+    test('reach a store that has reconnected', async ({ one, two, receivedByTwo, fixture }) => {
       await two.close()
       one.send(2, 7, bytes('lost'))
       await fixture.settle()
       await fixture.pass(unreachableIntervalMs)
       const again = await fixture.connect(2)
-      const heard = new Listener()
-      again.start(heard)
+      const received = new Listener()
+      again.start(received)
       one.send(2, 7, bytes('found'))
       await fixture.settle()
-      expect(heard.messages).toEqual(['1 found'])
-      expect(heardByTwo.messages).toEqual([])
+      expect(received.messages).toEqual(['1 found'])
+      expect(receivedByTwo.messages).toEqual([])
       await again.close()
     })
   })
 
   describe('snapshots', () => {
-    test('arrive complete', async ({ one, heardByTwo }) => {
-      expect(await one.sendSnapshot(2, 7, bytes('head'), chunksOf('abc', 'def', 'g'))).toBe('taken')
-      expect(heardByTwo.snapshots).toEqual(['1 head abcdefg'])
+    test('arrive complete', async ({ one, receivedByTwo }) => {
+      expect(await one.sendSnapshot(2, 7, bytes('head'), chunksOf('abc', 'def', 'g'))).toBe('accepted')
+      expect(receivedByTwo.snapshots).toEqual(['1 head abcdefg'])
     })
 
-    test('may have no content', async ({ one, heardByTwo }) => {
-      expect(await one.sendSnapshot(2, 7, bytes('head'), chunksOf())).toBe('taken')
-      expect(heardByTwo.snapshots).toEqual(['1 head '])
+    test('may have no content', async ({ one, receivedByTwo }) => {
+      expect(await one.sendSnapshot(2, 7, bytes('head'), chunksOf())).toBe('accepted')
+      expect(receivedByTwo.snapshots).toEqual(['1 head '])
     })
 
-    test('fail if their source fails', async ({ one, heardByTwo, fixture }) => {
+    test('fail if their source fails', async ({ one, receivedByTwo, fixture }) => {
       const content: SnapshotChunks = {
         async *open() {
           yield bytes('half')
@@ -186,20 +196,20 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
       }
       expect(await one.sendSnapshot(2, 7, bytes('head'), content)).toBe('source-failed')
       await fixture.settle()
-      expect(heardByTwo.snapshots).toEqual([])
-      expect(heardByTwo.cuts[0]).toBeInstanceOf(SnapshotCutError)
+      expect(receivedByTwo.snapshots).toEqual([])
+      expect(receivedByTwo.interruptions[0]).toBeInstanceOf(SnapshotInterruptedError)
     })
 
-    const refusing = new Listener()
-    refusing.onSnapshot = async () => {
+    const rejecting = new Listener()
+    rejecting.onSnapshot = async () => {
       throw new RangeError('not wanted')
     }
     test(
       'may be rejected',
       async ({ one }) => {
-        expect(await one.sendSnapshot(2, 7, bytes('head'), chunksOf('abc'))).toBe('refused')
+        expect(await one.sendSnapshot(2, 7, bytes('head'), chunksOf('abc'))).toBe('rejected')
       },
-      refusing,
+      rejecting,
     )
 
     test('to an unknown store are reported as unreachable', async ({ one, fixture }) => {
@@ -213,29 +223,29 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
       ['two', 'unreachable'],
     ] as const) {
       test(`are interrupted when store ${closing} closes`, async (pair) => {
-        let isUnderWay: () => void = () => {}
-        const underWay = new Promise<void>((resolve) => {
-          isUnderWay = resolve
+        let markStarted: () => void = () => {}
+        const started = new Promise<void>((resolve) => {
+          markStarted = resolve
         })
         const content: SnapshotChunks = {
           async *open() {
             yield bytes('half')
-            isUnderWay()
+            markStarted()
             await new Promise<void>(() => {})
           },
         }
         const outcome = pair.one.sendSnapshot(2, 7, bytes('head'), content)
-        await underWay
+        await started
         await pair.fixture.settle()
         await pair[closing].close()
         await pair.fixture.settle()
         expect(await outcome).toBe(expected)
-        expect(pair.heardByTwo.snapshots).toEqual([])
-        expect(pair.heardByTwo.cuts[0]).toBeInstanceOf(SnapshotCutError)
+        expect(pair.receivedByTwo.snapshots).toEqual([])
+        expect(pair.receivedByTwo.interruptions[0]).toBeInstanceOf(SnapshotInterruptedError)
       })
     }
 
-    test('are limited in concurrency', async ({ one, heardByTwo }) => {
+    test('are limited in concurrency', async ({ one, receivedByTwo }) => {
       let release: () => void = () => {}
       const released = new Promise<void>((resolve) => {
         release = resolve
@@ -251,14 +261,14 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
       )
       expect(await one.sendSnapshot(2, 99, bytes('head'), content)).toBe('busy')
       release()
-      expect([...new Set(await Promise.all(running))]).toEqual(['taken'])
-      expect(heardByTwo.snapshots.length).toBe(options.maxSnapshotCount)
-      expect(await one.sendSnapshot(2, 99, bytes('head'), content)).toBe('taken')
+      expect([...new Set(await Promise.all(running))]).toEqual(['accepted'])
+      expect(receivedByTwo.snapshots.length).toBe(options.maxSnapshotCount)
+      expect(await one.sendSnapshot(2, 99, bytes('head'), content)).toBe('accepted')
     })
   })
 
   describe('after close', () => {
-    test('nothing is sent', async ({ one, heardByTwo, fixture }) => {
+    test('nothing is sent', async ({ one, receivedByTwo, fixture }) => {
       one.send(2, 7, bytes('waits'))
       await one.close()
       await one.close()
@@ -266,15 +276,15 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
       one.flush()
       expect(await one.sendSnapshot(2, 7, bytes('head'), chunksOf('abc'))).toBe('closed')
       await fixture.settle()
-      expect([heardByTwo.messages, heardByTwo.snapshots]).toEqual([[], []])
+      expect([receivedByTwo.messages, receivedByTwo.snapshots]).toEqual([[], []])
       expect(one.counts()).toEqual({ sentCount: 0, droppedCount: 2 })
     })
 
-    test('nothing is received', async ({ one, two, heardByTwo, fixture }) => {
+    test('nothing is received', async ({ one, two, receivedByTwo, fixture }) => {
       one.send(2, 7, bytes('in flight'))
       await two.close()
       await fixture.settle()
-      expect(heardByTwo.messages).toEqual([])
+      expect(receivedByTwo.messages).toEqual([])
     })
   })
 }

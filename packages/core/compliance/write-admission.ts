@@ -2,7 +2,7 @@ import type { Instant } from '../src/clock.ts'
 import type { WriteAdmission } from '../src/write-admission.ts'
 import type { TestApi } from './test-api.ts'
 
-type ChargeVerdict = Awaited<ReturnType<WriteAdmission['charge']>>
+type ChargeResult = Awaited<ReturnType<WriteAdmission['charge']>>
 
 /** Maximum time that a charge may hold its command's latches. */
 const maxChargeWaitMs = 10_000
@@ -36,17 +36,17 @@ export interface WriteAdmissionComplianceOptions {
 export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComplianceOptions): void {
   const { describe, it, expect } = t
 
-  function expectRetryTime(verdict: 'go' | ChargeVerdict | undefined): void {
-    if (typeof verdict !== 'object') return
-    const { retryAfterMs } = verdict
+  function expectRetryTime(result: 'go' | ChargeResult | undefined): void {
+    if (typeof result !== 'object') return
+    const { retryAfterMs } = result
     expect(Number.isFinite(retryAfterMs) && retryAfterMs >= 0).toBe(true)
   }
 
-  /** Starts a charge. `verdict` is set once it completes. */
-  function begin(charge: ReturnType<WriteAdmission['charge']>): { verdict: ChargeVerdict | undefined } {
-    const begun: { verdict: ChargeVerdict | undefined } = { verdict: undefined }
-    Promise.resolve(charge).then((verdict) => {
-      begun.verdict = verdict
+  /** Starts a charge. `result` is set once it completes. */
+  function begin(charge: ReturnType<WriteAdmission['charge']>): { result: ChargeResult | undefined } {
+    const begun: { result: ChargeResult | undefined } = { result: undefined }
+    Promise.resolve(charge).then((result) => {
+      begun.result = result
     })
     return begun
   }
@@ -56,9 +56,9 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
       const { admission, now, pass } = await options.create()
       for (const writeBytes of [0, 1, 4_096, 100_000]) {
         expect(admission.admit()).toBe('go')
-        const verdict = admission.charge(writeBytes, now() + 10_000, 'normal')
+        const result = admission.charge(writeBytes, now() + 10_000, 'normal')
         await pass(0)
-        expect(await verdict).toBe('charged')
+        expect(await result).toBe('charged')
       }
     })
 
@@ -76,9 +76,9 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
       const { admission, now, pass } = await options.create()
       const order: number[] = []
       const charges = Array.from({ length: 20 }, async (_, index) => {
-        const verdict = await admission.charge(100, now() + 10_000, 'normal')
+        const result = await admission.charge(100, now() + 10_000, 'normal')
         order.push(index)
-        return verdict
+        return result
       })
       await pass(10)
       expect(new Set(await Promise.all(charges))).toEqual(new Set(['charged']))
@@ -91,10 +91,10 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
       await pressure.raise()
       const charge = begin(admission.charge(4_096, now() + 3_600_000, 'normal'))
       await pass(5)
-      expect(charge.verdict).toBe(undefined)
+      expect(charge.result).toBe(undefined)
       await pressure.relieve()
       await pass(60_000)
-      expect(charge.verdict).toBe('charged')
+      expect(charge.result).toBe('charged')
     })
 
     it('charges nothing when the wait reaches the deadline', async () => {
@@ -105,10 +105,10 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
       const charge = begin(admission.charge(4_096, deadline, 'normal'))
       await pass(39)
       // Returning earlier is allowed only if the implementation knows that the wait would be too long.
-      expect(charge.verdict === 'charged').toBe(false)
+      expect(charge.result === 'charged').toBe(false)
       await pass(2)
-      expect(charge.verdict === 'charged').toBe(false)
-      expect(charge.verdict === undefined).toBe(false)
+      expect(charge.result === 'charged').toBe(false)
+      expect(charge.result === undefined).toBe(false)
       expect((await admission.charge(4_096, now() - 1, 'normal')) === 'charged').toBe(false)
       // Nothing was charged, so there is nothing to refund, and the next write proceeds once the backlog has cleared.
       await pressure.relieve()
@@ -124,12 +124,12 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
       const waiting = begin(admission.charge(4_096, now() + 3_600_000, 'normal'))
       const release = begin(admission.charge(4_096, now() + 10_000, 'release'))
       await pass(0)
-      expect(release.verdict).toBe('charged')
-      if (pressure !== undefined) expect(waiting.verdict).toBe(undefined)
+      expect(release.result).toBe('charged')
+      if (pressure !== undefined) expect(waiting.result).toBe(undefined)
       await pressure?.overload?.()
       const another = begin(admission.charge(4_096, now() + 10_000, 'release'))
       await pass(0)
-      expect(another.verdict).toBe('charged')
+      expect(another.result).toBe('charged')
     })
 
     it('does not hold latches for long, even if the backlog persists', async () => {
@@ -139,25 +139,25 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
       await pressure.overload?.()
       const charges = Array.from({ length: 3 }, () => begin(admission.charge(4_096, now() + 3_600_000, 'normal')))
       await pass(maxChargeWaitMs)
-      for (const { verdict } of charges) {
-        expect(verdict === undefined).toBe(false)
-        expect(verdict === 'deadline').toBe(false)
-        expectRetryTime(verdict)
+      for (const { result } of charges) {
+        expect(result === undefined).toBe(false)
+        expect(result === 'deadline').toBe(false)
+        expectRetryTime(result)
       }
       await pressure.relieve()
       await pass(60_000)
       const later = begin(admission.charge(4_096, now() + 3_600_000, 'normal'))
       await pass(maxChargeWaitMs)
-      expect(later.verdict).toBe('charged')
+      expect(later.result).toBe('charged')
     })
 
     it('rejects commands under overload, and admits them again afterwards', async () => {
       const { admission, pass, pressure } = await options.create()
       if (pressure?.overload === undefined) return
       await pressure.overload()
-      const verdict = admission.admit()
-      expect(verdict === 'go').toBe(false)
-      expectRetryTime(verdict)
+      const result = admission.admit()
+      expect(result === 'go').toBe(false)
+      expectRetryTime(result)
       await pressure.relieve()
       await pass(60_000)
       expect(admission.admit()).toBe('go')

@@ -1,4 +1,5 @@
 import { is } from './arguments.ts'
+import type { KeyRange } from './byte-order.ts'
 import type { ColumnFamily } from './column-family.ts'
 import { StrataError } from './errors.ts'
 import { toHex } from './hex.ts'
@@ -16,12 +17,6 @@ export interface RawValue {
   readonly expiresAtUnixSeconds: number
 }
 
-/** A key range; an empty end is unbounded. */
-export interface RequestRange {
-  readonly start: Uint8Array
-  readonly end: Uint8Array
-}
-
 /** One version of a raw key, as it is stored. */
 export interface StoredVersion {
   /** The key as returned by `encodeRawKey`. A view into the stored key, not a copy. */
@@ -34,7 +29,7 @@ export interface RawVersionFormat {
   /** The value that marks a key as deleted from this version on. */
   readonly tombstone: Uint8Array
   /** The range that contains all stored raw keys and nothing else. */
-  readonly range: RequestRange
+  readonly range: KeyRange
   /**
    * Encodes the stored key of one version: a key from `encodeRawKey` followed by an 8-byte timestamp that sorts newer
    * versions first. No encoded key is a prefix of another, so the versions of a key are adjacent. Returns a new array.
@@ -60,7 +55,7 @@ export interface ApiVersion {
    */
   checkKeys(requestVersion: number, kind: CommandKind, command: string, keys: readonly Uint8Array[]): void
   /** The same check as `checkKeys`, for ranges. */
-  checkRanges(requestVersion: number, kind: CommandKind, command: string, ranges: readonly RequestRange[]): void
+  checkRanges(requestVersion: number, kind: CommandKind, command: string, ranges: readonly KeyRange[]): void
   /**
    * Resolves the column family name `requested` in a raw request.
    * @throws InvalidColumnFamilyError, ColumnFamilyDeprecatedError
@@ -101,18 +96,18 @@ export class KeyModeError extends StrataError {
   readonly command: string
   readonly storageVersion: ApiVersionName
   /** The rejected key or range. */
-  readonly refused: Uint8Array | RequestRange
-  constructor(command: string, storageVersion: ApiVersionName, refused: Uint8Array | RequestRange) {
-    const what = refused instanceof Uint8Array ? `key: ${toHex(refused)}` : `range: ${rangeText(refused)}`
+  readonly rejected: Uint8Array | KeyRange
+  constructor(command: string, storageVersion: ApiVersionName, rejected: Uint8Array | KeyRange) {
+    const what = rejected instanceof Uint8Array ? `key: ${toHex(rejected)}` : `range: ${formatRange(rejected)}`
     super(`Key mode mismatched with the request mode, cmd: ${command}, storage: ${storageVersion}, ${what}`)
     this.command = command
     this.storageVersion = storageVersion
-    this.refused = refused
+    this.rejected = rejected
   }
 }
 
 /** Formats a range as TiKV does: a pair of optional hex strings. */
-function rangeText({ start, end }: RequestRange): string {
+function formatRange({ start, end }: KeyRange): string {
   const bound = (key: Uint8Array) => (key.length === 0 ? 'None' : `Some("${toHex(key)}")`)
   return `(${bound(start)}, ${bound(end)})`
 }
@@ -122,7 +117,10 @@ export class MalformedRawDataError extends StrataError {
   readonly code = 'STORAGE_MALFORMED_RAW_DATA'
   readonly stored: Uint8Array
   constructor(what: 'key' | 'value', stored: Uint8Array, reason: string, options?: ErrorOptions) {
-    super(`stored raw ${what} ${toHex(stored)} is corrupt or was written with a different API version: ${reason}`, options)
+    super(
+      `stored raw ${what} ${toHex(stored)} is corrupt or was written with a different API version: ${reason}`,
+      options,
+    )
     this.stored = stored
   }
 }
@@ -155,7 +153,7 @@ export class TtlNotEnabledError extends StrataError {
   }
 }
 
-/** Run-time check for arguments of type {@link RequestRange}. */
-export const requestRangeCheck = is.having<RequestRange>({ start: is.bytes, end: is.bytes })
+/** Run-time check for arguments of type {@link KeyRange}. */
+export const keyRangeCheck = is.having<KeyRange>({ start: is.bytes, end: is.bytes })
 /** Run-time check for arguments of type {@link ApiVersionName}. */
 export const apiVersionNameCheck = is.keyOf<ApiVersionName>({ V1: true, V1ttl: true, V2: true })

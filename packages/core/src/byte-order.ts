@@ -46,3 +46,11 @@ export function keyInRange(key: Uint8Array, start: Uint8Array, end: Uint8Array):
   checkBytes('end', end)
   return compareBytes(key, start) >= 0 && (end.length === 0 || compareBytes(key, end) < 0)
 }
+
+/** The keys in `[start, end)`. An empty `end` is unbounded. */
+export interface KeyRange {
+  /** Inclusive. */
+  readonly start: Uint8Array
+  /** Exclusive. */
+  readonly end: Uint8Array
+}

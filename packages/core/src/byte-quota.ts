@@ -19,12 +19,12 @@ export class ByteQuota {
     return this.#usedBytes
   }
 
-  get isOver(): boolean {
+  get isExhausted(): boolean {
     return this.#usedBytes >= this.limitBytes
   }
 
   /** Acquires the bytes. Returns false, and acquires nothing, if that would exceed the limit. */
-  tryTake(sizeBytes: number): boolean {
+  tryAcquire(sizeBytes: number): boolean {
     checkArgument('sizeBytes', sizeBytes, is.anyNumber)
     if (this.#usedBytes + sizeBytes > this.limitBytes) return false
     this.#usedBytes += sizeBytes
@@ -32,12 +32,12 @@ export class ByteQuota {
   }
 
   /** Acquires the bytes even beyond the limit, for allocations that cannot be rejected. */
-  take(sizeBytes: number): void {
+  acquire(sizeBytes: number): void {
     checkArgument('sizeBytes', sizeBytes, is.anyNumber)
     this.#usedBytes += sizeBytes
   }
 
-  giveBack(sizeBytes: number): void {
+  release(sizeBytes: number): void {
     checkArgument('sizeBytes', sizeBytes, is.anyNumber)
     this.#usedBytes -= sizeBytes
     assert(this.#usedBytes >= 0, 'released more bytes than were acquired')

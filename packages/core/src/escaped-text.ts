@@ -14,7 +14,7 @@ export class InvalidEscapeError extends StrataError {
 }
 
 /** The backslash, and characters that are invisible or affect how others are rendered. */
-const unseen = /[\\\p{C}\p{Zl}\p{Zp}]/gu
+const needsEscape = /[\\\p{C}\p{Zl}\p{Zp}]/gu
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
@@ -37,9 +37,9 @@ export function toEscapedText(bytes: Uint8Array): string {
     const length = sequenceLength(byte)
     // The decoder substitutes replacement characters for invalid UTF-8, so the bytes are valid if they survive a round
     // trip.
-    const shown = length === 0 ? '' : decoder.decode(bytes.subarray(at, at + length))
-    const isText = length === 1 || (length > 1 && isSame(encoder.encode(shown), bytes, at, length))
-    text += isText ? shown.replace(unseen, escapeCharacter) : escapeByte(byte)
+    const decoded = length === 0 ? '' : decoder.decode(bytes.subarray(at, at + length))
+    const isText = length === 1 || (length > 1 && isSame(encoder.encode(decoded), bytes, at, length))
+    text += isText ? decoded.replace(needsEscape, escapeCharacter) : escapeByte(byte)
     at += isText ? length : 1
   }
   return text

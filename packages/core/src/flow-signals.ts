@@ -6,7 +6,7 @@ import type { ColumnFamily } from './column-family.ts'
  * up, no immutable memtables and no pending bytes remain. A few level-0 files may remain, because engines compact only
  * when there are several.
  */
-export interface TreeDebt {
+export interface CompactionBacklog {
   /** The column families whose data is in this tree. Each column family is in exactly one tree. */
   readonly columnFamilies: readonly ColumnFamily[]
   /** Immutable memtables waiting to be flushed. 0 if the engine does not report them. */
@@ -18,16 +18,16 @@ export interface TreeDebt {
 }
 
 /** The backlog levels at which an engine delays writes (`slow`) and stops them until the backlog shrinks (`stop`). */
-export interface BrakeLine {
+export interface WriteStallThreshold {
   readonly slow: number
   readonly stop: number
 }
 
 /** Per-tree write stall thresholds. An omitted threshold means that the engine does not stall on that metric. */
-export interface EngineBrakes {
-  readonly waitingMemtables?: BrakeLine
-  readonly level0Files?: BrakeLine
-  readonly pendingCompactionBytes?: BrakeLine
+export interface WriteStallThresholds {
+  readonly waitingMemtables?: WriteStallThreshold
+  readonly level0Files?: WriteStallThreshold
+  readonly pendingCompactionBytes?: WriteStallThreshold
 }
 
 /**
@@ -35,12 +35,12 @@ export interface EngineBrakes {
  * writes. All calls are synchronous and cheap enough to poll ten times a second.
  */
 export interface FlowSignals {
-  readonly brakes: EngineBrakes
+  readonly stallThresholds: WriteStallThresholds
   /**
    * Returns the backlog of each tree, in a stable order. If the engine cannot read its statistics synchronously, the
    * values may date from the previous call. Empty once the engine is closed.
    */
-  debts(): readonly TreeDebt[]
+  backlogs(): readonly CompactionBacklog[]
   /**
    * Number of in-flight `deleteRange` calls. They can make the pending bytes estimate jump without any increase in
    * client writes.
@@ -48,17 +48,17 @@ export interface FlowSignals {
   readonly rangeDeletionCount: number
 }
 
-/** Run-time check for arguments of type {@link TreeDebt}. */
-export const treeDebtCheck = is.having<TreeDebt>({
+/** Run-time check for arguments of type {@link CompactionBacklog}. */
+export const compactionBacklogCheck = is.having<CompactionBacklog>({
   columnFamilies: is.arrayOf(is.columnFamily),
   waitingMemtables: is.anyNumber,
   level0Files: is.anyNumber,
   pendingCompactionBytes: is.anyNumber,
 })
-const brakeLineCheck = is.having<BrakeLine>({ slow: is.anyNumber, stop: is.anyNumber })
-/** Run-time check for arguments of type {@link EngineBrakes}. */
-export const engineBrakesCheck = is.having<EngineBrakes>({
-  waitingMemtables: is.optional(brakeLineCheck),
-  level0Files: is.optional(brakeLineCheck),
-  pendingCompactionBytes: is.optional(brakeLineCheck),
+const writeStallThresholdCheck = is.having<WriteStallThreshold>({ slow: is.anyNumber, stop: is.anyNumber })
+/** Run-time check for arguments of type {@link WriteStallThresholds}. */
+export const writeStallThresholdsCheck = is.having<WriteStallThresholds>({
+  waitingMemtables: is.optional(writeStallThresholdCheck),
+  level0Files: is.optional(writeStallThresholdCheck),
+  pendingCompactionBytes: is.optional(writeStallThresholdCheck),
 })

@@ -19,7 +19,7 @@ export interface HttpRequest {
   readonly signal?: AbortSignal
 }
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number
   readonly contentType: string
   readonly body: string | Uint8Array
@@ -30,17 +30,17 @@ export interface HttpAnswer {
 /**
  * Handles a request. Returns `undefined` if it does not serve the path, which passes the request to the next handler.
  */
-export type HttpHandler = (request: HttpRequest) => MaybePromise<HttpAnswer | undefined>
+export type HttpHandler = (request: HttpRequest) => MaybePromise<HttpResponse | undefined>
 
 /** Creates a plain text response. */
-export function textAnswer(status: number, text: string): HttpAnswer {
+export function textResponse(status: number, text: string): HttpResponse {
   checkArgument('status', status, is.anyNumber)
   checkArgument('text', text, is.string)
   return { status, contentType: 'text/plain; charset=utf-8', body: text }
 }
 
 /** Creates a JSON response, with a trailing newline for readability in a terminal. */
-export function jsonAnswer(status: number, value: unknown): HttpAnswer {
+export function jsonResponse(status: number, value: unknown): HttpResponse {
   checkArgument('status', status, is.anyNumber)
   return { status, contentType: 'application/json', body: `${JSON.stringify(value)}\n` }
 }

@@ -27,7 +27,7 @@ export class InProcessAddressInUseError extends StrataError {
 
 /** An in-flight call that can be terminated. */
 interface RunningCall {
-  endNow(error: RpcStatusError): void
+  terminate(error: RpcStatusError): void
 }
 
 /** A set of methods that is served under one address. */
@@ -44,10 +44,10 @@ class Server implements InProcessServer {
   readonly bindings: ReadonlyMap<string, MethodBinding>
   /** In-flight calls, each mapped to the {@link Rpc} that started it. */
   readonly calls = new Map<RunningCall, Rpc>()
-  readonly #leave: (server: Server) => void
+  readonly #unregister: (server: Server) => void
   isClosed = false
 
-  constructor(address: string, methods: readonly MethodBinding[], leave: (server: Server) => void) {
+  constructor(address: string, methods: readonly MethodBinding[], unregister: (server: Server) => void) {
     const bindings = new Map<string, MethodBinding>()
     for (const binding of methods) {
       assert(!bindings.has(binding.method.path), `${binding.method.path} is bound twice`)
@@ -55,7 +55,7 @@ class Server implements InProcessServer {
     }
     this.address = address
     this.bindings = bindings
-    this.#leave = leave
+    this.#unregister = unregister
   }
 
   get runningCount(): number {
@@ -64,12 +64,12 @@ class Server implements InProcessServer {
 
   close(): void {
     this.isClosed = true
-    this.#leave(this)
-    this.endCalls(() => serverClosed(this.address))
+    this.#unregister(this)
+    this.terminateCalls(() => serverClosed(this.address))
   }
 
-  endCalls(error: () => RpcStatusError, of?: Rpc): void {
-    for (const [call, rpc] of [...this.calls]) if (of === undefined || rpc === of) call.endNow(error())
+  terminateCalls(error: () => RpcStatusError, of?: Rpc): void {
+    for (const [call, rpc] of [...this.calls]) if (of === undefined || rpc === of) call.terminate(error())
   }
 }
 
@@ -124,7 +124,7 @@ export function inProcessRpc(deps: InProcessRpcDeps, servers: InProcessServers):
 }
 
 class InProcessRpc implements Rpc {
-  readonly supports: RpcSupports = { batchingPays: false }
+  readonly supports: RpcSupports = { prefersBatching: false }
   readonly #clock: Clock
   readonly #servers: InProcessServers
   #isClosed = false
@@ -141,20 +141,20 @@ class InProcessRpc implements Rpc {
     options?: RpcCallOptions,
   ): MaybePromise<Res> {
     if (this.#isClosed) throw new ClosedError('in-process rpc')
-    if (options !== undefined) refuseIfOver(options)
+    if (options !== undefined) throwIfAbortedOrExpired(options)
     const server = this.#servers.at(address)
-    if (server === undefined) throw nobodyAt(address)
+    if (server === undefined) throw noServerAt(address)
     const binding = server.bindings.get(method.path)
     if (binding === undefined) throw unimplemented(method.path)
-    assert(binding.style === 'a streaming method must be called with stream()', 'a method with a stream is called by stream()')
+    assert(binding.style === 'unary', 'a streaming method must be called with stream()')
     const call = new UnaryCall(options)
-    let answer: MaybePromise<unknown>
+    let response: MaybePromise<unknown>
     try {
-      answer = binding.handle(request, call)
+      response = binding.handle(request, call)
     } catch (error) {
       throw statusOf(error)
     }
-    return (isPromise(answer) ? call.outcome(answer, this.#clock, server, this) : answer) as MaybePromise<Res>
+    return (isPromise(response) ? call.outcome(response, this.#clock, server, this) : response) as MaybePromise<Res>
   }
 
   stream<Req, Res>(
@@ -164,15 +164,15 @@ class InProcessRpc implements Rpc {
   ): RpcCallStream<Req, Res> {
     if (this.#isClosed) throw new ClosedError('in-process rpc')
     const server = this.#servers.at(address)
-    const host: StreamHost = { clock: this.#clock, left: (call) => server?.calls.delete(call) }
+    const host: StreamHost = { clock: this.#clock, onEnded: (call) => server?.calls.delete(call) }
     const stream = new InProcessStream(host, options)
     const binding = server?.bindings.get(method.path)
-    if (server === undefined) stream.endNow(nobodyAt(address))
-    else if (binding === undefined) stream.endNow(unimplemented(method.path))
+    if (server === undefined) stream.terminate(noServerAt(address))
+    else if (binding === undefined) stream.terminate(unimplemented(method.path))
     else {
-      assert(binding.style === 'a unary method must be called with unary()', 'a method without a stream is called by unary()')
+      assert(binding.style === 'stream', 'a unary method must be called with unary()')
       // Register the call before the handler runs, because the handler may end it or close the server.
-      if (!stream.isOver) server.calls.set(stream, this)
+      if (!stream.isFinished) server.calls.set(stream, this)
       stream.run(binding, options)
     }
     return stream as RpcCallStream<Req, Res>
@@ -181,7 +181,7 @@ class InProcessRpc implements Rpc {
   async close(): Promise<void> {
     this.#isClosed = true
     for (const server of [...this.#servers.all()]) {
-      server.endCalls(() => new RpcStatusError(rpcStatus.cancelled, 'the caller was closed'), this)
+      server.terminateCalls(() => new RpcStatusError(rpcStatus.cancelled, 'the caller was closed'), this)
     }
   }
 }
@@ -204,39 +204,39 @@ class UnaryCall extends CallSignal implements RpcCall, RunningCall {
     return metadataOf(this.#options, name)
   }
 
-  outcome(answer: Promise<unknown>, clock: Clock, server: Server, rpc: Rpc): Promise<unknown> {
+  outcome(response: Promise<unknown>, clock: Clock, server: Server, rpc: Rpc): Promise<unknown> {
     const { signal, timeoutMs } = this.#options ?? {}
     return new Promise((resolve, reject) => {
       let timer: Timer | undefined
-      const onAbort = () => this.endNow(cancelledByCaller(signal?.reason))
-      const leave = () => {
+      const onAbort = () => this.terminate(cancelledByCaller(signal?.reason))
+      const unregister = () => {
         this.#reject = undefined
         server.calls.delete(this)
         timer?.cancel()
         signal?.removeEventListener('abort', onAbort)
       }
       this.#reject = (error) => {
-        leave()
+        unregister()
         reject(error)
       }
       server.calls.set(this, rpc)
-      if (timeoutMs !== undefined) timer = clock.after(timeoutMs, () => this.endNow(deadlineExceeded(timeoutMs)))
+      if (timeoutMs !== undefined) timer = clock.after(timeoutMs, () => this.terminate(deadlineExceeded(timeoutMs)))
       signal?.addEventListener('abort', onAbort)
-      answer.then(
+      response.then(
         (message) => {
           if (this.#reject === undefined) return
-          leave()
+          unregister()
           resolve(message)
         },
         (error) => this.#reject?.(statusOf(error)),
       )
       // Before it returned its promise, the handler may have aborted the caller's signal or closed the server.
       if (signal?.aborted) onAbort()
-      else if (server.isClosed) this.endNow(serverClosed(server.address))
+      else if (server.isClosed) this.terminate(serverClosed(server.address))
     })
   }
 
-  endNow(error: RpcStatusError): void {
+  terminate(error: RpcStatusError): void {
     const reject = this.#reject
     if (reject === undefined) return
     reject(error)
@@ -244,7 +244,7 @@ class UnaryCall extends CallSignal implements RpcCall, RunningCall {
   }
 }
 
-function refuseIfOver({ signal, timeoutMs }: RpcCallOptions): void {
+function throwIfAbortedOrExpired({ signal, timeoutMs }: RpcCallOptions): void {
   if (signal?.aborted) throw cancelledByCaller(signal.reason)
   if (timeoutMs !== undefined && timeoutMs <= 0) throw deadlineExceeded(timeoutMs)
 }
@@ -253,7 +253,7 @@ function serverClosed(address: string): RpcStatusError {
   return new RpcStatusError(rpcStatus.unavailable, `${address} was closed`)
 }
 
-function nobodyAt(address: string): RpcStatusError {
+function noServerAt(address: string): RpcStatusError {
   return new RpcStatusError(rpcStatus.unavailable, `no in-process server at ${address}`)
 }
 

@@ -6,7 +6,7 @@ import { type MethodBinding, RpcStatusError, type RpcStream, rpcStatus } from '.
  * `write` returns false once this many messages are queued. This is the high-water mark of Node's object streams, which
  * also count objects rather than bytes.
  */
-const queuedMessagesMark = 16
+const highWaterMark = 16
 /**
  * Maximum number of queued messages. A writer that exceeds it fails the call with RESOURCE_EXHAUSTED, which bounds
  * memory use.
@@ -16,9 +16,9 @@ const maxQueuedMessages = 65_536
  * A call yields to the event loop after this many messages. Messages are delivered in microtasks, so two sides that
  * respond to each other synchronously would otherwise starve all timers and sockets.
  */
-const messagesPerTurn = 1024
+const messagesPerYield = 1024
 /** Duration of each yield. Not 0, because two such sides would then keep simulated time from advancing. */
-const nextTurnMs = 1
+const yieldMs = 1
 
 /**
  * Converts a handler's error to a status. Anything other than an RpcStatusError is a bug in the handler and becomes
@@ -59,7 +59,7 @@ export class CallSignal {
 }
 
 /** Counts the messages of a call in both directions. */
-interface Pace {
+interface MessageCounter {
   messageCount: number
 }
 
@@ -80,13 +80,13 @@ class Pipe<T> {
   #isDropped = false
   #isPaused = false
   #isScheduled = false
-  #isOverMark = false
-  #nextTurn: Timer | undefined
-  readonly #pace: Pace
+  #needsDrain = false
+  #yieldTimer: Timer | undefined
+  readonly #counter: MessageCounter
 
-  constructor(clock: Clock, pace: Pace, overflow: () => void, readerFailed: (error: unknown) => void) {
+  constructor(clock: Clock, counter: MessageCounter, overflow: () => void, readerFailed: (error: unknown) => void) {
     this.#clock = clock
-    this.#pace = pace
+    this.#counter = counter
     this.#overflow = overflow
     this.#readerFailed = readerFailed
   }
@@ -99,8 +99,8 @@ class Pipe<T> {
     }
     this.#queue.push(message)
     this.#schedule()
-    if (this.#queue.length < queuedMessagesMark) return true
-    this.#isOverMark = true
+    if (this.#queue.length < highWaterMark) return true
+    this.#needsDrain = true
     return false
   }
 
@@ -114,7 +114,7 @@ class Pipe<T> {
   drop(): void {
     this.#isDropped = true
     this.#queue = []
-    this.#nextTurn?.cancel()
+    this.#yieldTimer?.cancel()
   }
 
   onMessage(receive: (message: T) => void): void {
@@ -149,21 +149,21 @@ class Pipe<T> {
   readonly #run = (): void => {
     this.#isScheduled = false
     try {
-      this.#handOver()
+      this.#deliver()
     } catch (error) {
       if (this.#queue.length > 0) this.#schedule()
       this.#readerFailed(error)
     }
   }
 
-  #handOver(): void {
+  #deliver(): void {
     // Callbacks may write during this loop, but writes only append, so iterating by index is safe.
     let taken = 0
     try {
       while (taken < this.#queue.length && this.#receive !== undefined && !this.#isPaused && !this.#isDropped) {
-        if (++this.#pace.messageCount % messagesPerTurn === 0) {
+        if (++this.#counter.messageCount % messagesPerYield === 0) {
           this.#isScheduled = true
-          this.#nextTurn = this.#clock.after(nextTurnMs, this.#run)
+          this.#yieldTimer = this.#clock.after(yieldMs, this.#run)
           break
         }
         this.#receive(this.#queue[taken++]!)
@@ -173,8 +173,8 @@ class Pipe<T> {
       else if (taken > 0) this.#queue.splice(0, taken)
     }
     if (this.#isDropped || this.#queue.length > 0) return
-    if (this.#isOverMark) {
-      this.#isOverMark = false
+    if (this.#needsDrain) {
+      this.#needsDrain = false
       this.#notifyDrain?.()
     }
     // The queue is empty, so the reader has received all messages and can be notified of the end.
@@ -189,14 +189,14 @@ class Pipe<T> {
 export interface StreamHost {
   readonly clock: Clock
   /** Unregisters a call that has ended. */
-  left(call: InProcessStream): void
+  onEnded(call: InProcessStream): void
 }
 
 /** The caller's side of an in-process streaming call. The handler's side is a {@link ServerStream}. */
 export class InProcessStream implements RpcCallStream<unknown, unknown> {
   readonly #host: StreamHost
   readonly #requests: Pipe<unknown>
-  readonly #answers: Pipe<unknown>
+  readonly #responses: Pipe<unknown>
   readonly #handlerSignal = new CallSignal()
   readonly #signal: AbortSignal | undefined
   #timer: Timer | undefined
@@ -208,46 +208,46 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
    */
   #isHandlerDone = false
   /** The outcome is final: the caller has been notified, or is about to be. */
-  #isOver = false
-  #isTold = false
+  #isFinished = false
+  #isEndNotified = false
 
   constructor(host: StreamHost, options: RpcCallOptions | undefined) {
     this.#host = host
     const overflow = () =>
-      this.endNow(
+      this.terminate(
         new RpcStatusError(
           rpcStatus.resourceExhausted,
           `stream queue is full: ${maxQueuedMessages} messages are waiting to be read`,
         ),
       )
-    const pace: Pace = { messageCount: 0 }
-    this.#requests = new Pipe(host.clock, pace, overflow, (error) => this.failFromHandler(statusOf(error)))
+    const counter: MessageCounter = { messageCount: 0 }
+    this.#requests = new Pipe(host.clock, counter, overflow, (error) => this.failFromHandler(statusOf(error)))
     // An error from the caller's own callback does not end the call. It stays uncaught, like an error in any other callback.
-    this.#answers = new Pipe(host.clock, pace, overflow, (error) => {
+    this.#responses = new Pipe(host.clock, counter, overflow, (error) => {
       throw error
     })
-    this.#answers.onEnd(() => this.#tell(this.#status))
+    this.#responses.onEnd(() => this.#finish(this.#status))
     this.#signal = options?.signal
-    if (this.#signal?.aborted) this.endNow(cancelledByCaller(this.#signal.reason))
+    if (this.#signal?.aborted) this.terminate(cancelledByCaller(this.#signal.reason))
     this.#signal?.addEventListener('abort', this.#onAbort)
     const timeoutMs = options?.timeoutMs
-    if (timeoutMs !== undefined && timeoutMs <= 0) this.endNow(deadlineExceeded(timeoutMs))
-    else if (timeoutMs !== undefined && !this.#isOver) {
-      this.#timer = host.clock.after(timeoutMs, () => this.endNow(deadlineExceeded(timeoutMs)))
+    if (timeoutMs !== undefined && timeoutMs <= 0) this.terminate(deadlineExceeded(timeoutMs))
+    else if (timeoutMs !== undefined && !this.#isFinished) {
+      this.#timer = host.clock.after(timeoutMs, () => this.terminate(deadlineExceeded(timeoutMs)))
     }
   }
 
-  get isOver(): boolean {
-    return this.#isOver
+  get isFinished(): boolean {
+    return this.#isFinished
   }
 
   /** Calls the handler with its end of the stream. */
   run(binding: MethodBinding & { style: 'stream' }, options: RpcCallOptions | undefined): void {
-    if (this.#isOver) return
-    const end = new HandlerEnd(this, this.#requests, this.#answers, this.#handlerSignal, options)
-    const isAnsweredOnce = binding.method.kind === 'client-stream'
+    if (this.#isFinished) return
+    const end = new ServerStream(this, this.#requests, this.#responses, this.#handlerSignal, options)
+    const hasSingleResponse = binding.method.kind === 'client-stream'
     try {
-      binding.handle(isAnsweredOnce ? new AnswerOnceEnd(end) : end)
+      binding.handle(hasSingleResponse ? new SingleResponseStream(end) : end)
     } catch (error) {
       this.failFromHandler(statusOf(error))
     }
@@ -262,20 +262,20 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
   }
 
   onMessage(receive: (message: unknown) => void): void {
-    this.#answers.onMessage(receive)
+    this.#responses.onMessage(receive)
   }
 
   onEnd(notify: (error: RpcStatusError | undefined) => void): void {
     this.#notifyEnd = notify
-    if (this.#isOver) queueMicrotask(this.#tellNow)
+    if (this.#isFinished) queueMicrotask(this.#emitEnd)
   }
 
   pause(): void {
-    this.#answers.pause()
+    this.#responses.pause()
   }
 
   resume(): void {
-    this.#answers.resume()
+    this.#responses.resume()
   }
 
   halfClose(): void {
@@ -283,22 +283,22 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
   }
 
   cancel(): void {
-    this.endNow(cancelledByCaller(undefined))
+    this.terminate(cancelledByCaller(undefined))
   }
 
   /** Terminates the call on behalf of the caller, or because one side was closed. In-flight messages are lost. */
-  endNow(error: RpcStatusError): void {
-    if (this.#isOver) return
-    this.#isOver = true
+  terminate(error: RpcStatusError): void {
+    if (this.#isFinished) return
+    this.#isFinished = true
     this.#status = error
-    this.#answers.drop()
+    this.#responses.drop()
     this.#requests.drop()
-    this.#leave()
+    this.#cleanUp()
     if (!this.#isHandlerDone) {
       this.#isHandlerDone = true
       this.#handlerSignal.abort()
     }
-    queueMicrotask(this.#tellNow)
+    queueMicrotask(this.#emitEnd)
   }
 
   /**
@@ -308,7 +308,7 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
     if (this.#isHandlerDone) return
     this.#isHandlerDone = true
     this.#requests.drop()
-    this.#answers.end()
+    this.#responses.end()
   }
 
   failFromHandler(error: RpcStatusError): void {
@@ -317,47 +317,47 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
     this.endFromHandler()
   }
 
-  #tell(error: RpcStatusError | undefined): void {
-    if (this.#isOver) return
-    this.#isOver = true
+  #finish(error: RpcStatusError | undefined): void {
+    if (this.#isFinished) return
+    this.#isFinished = true
     this.#status = error
-    this.#leave()
-    this.#tellNow()
+    this.#cleanUp()
+    this.#emitEnd()
   }
 
-  readonly #tellNow = (): void => {
-    if (this.#isTold || this.#notifyEnd === undefined) return
-    this.#isTold = true
+  readonly #emitEnd = (): void => {
+    if (this.#isEndNotified || this.#notifyEnd === undefined) return
+    this.#isEndNotified = true
     this.#notifyEnd(this.#status)
   }
 
-  readonly #onAbort = (): void => this.endNow(cancelledByCaller(this.#signal?.reason))
+  readonly #onAbort = (): void => this.terminate(cancelledByCaller(this.#signal?.reason))
 
-  #leave(): void {
+  #cleanUp(): void {
     this.#timer?.cancel()
     this.#signal?.removeEventListener('abort', this.#onAbort)
-    this.#host.left(this)
+    this.#host.onEnded(this)
   }
 }
 
-class HandlerEnd implements RpcStream<unknown, unknown> {
+class ServerStream implements RpcStream<unknown, unknown> {
   readonly peer = 'in-process'
   readonly #call: InProcessStream
   readonly #requests: Pipe<unknown>
-  readonly #answers: Pipe<unknown>
+  readonly #responses: Pipe<unknown>
   readonly #signal: CallSignal
   readonly #options: RpcCallOptions | undefined
 
   constructor(
     call: InProcessStream,
     requests: Pipe<unknown>,
-    answers: Pipe<unknown>,
+    responses: Pipe<unknown>,
     signal: CallSignal,
     options: RpcCallOptions | undefined,
   ) {
     this.#call = call
     this.#requests = requests
-    this.#answers = answers
+    this.#responses = responses
     this.#signal = signal
     this.#options = options
   }
@@ -379,11 +379,11 @@ class HandlerEnd implements RpcStream<unknown, unknown> {
   }
 
   write(message: unknown): boolean {
-    return this.#answers.write(message)
+    return this.#responses.write(message)
   }
 
   onDrain(notify: () => void): void {
-    this.#answers.onDrain(notify)
+    this.#responses.onDrain(notify)
   }
 
   pause(): void {
@@ -407,10 +407,10 @@ class HandlerEnd implements RpcStream<unknown, unknown> {
  * The handler's side of a client-streaming call, which has one response. The first `write` ends the call; `end` without
  * a `write` is an error.
  */
-class AnswerOnceEnd implements RpcStream<unknown, unknown> {
-  readonly #end: HandlerEnd
+class SingleResponseStream implements RpcStream<unknown, unknown> {
+  readonly #end: ServerStream
 
-  constructor(end: HandlerEnd) {
+  constructor(end: ServerStream) {
     this.#end = end
   }
 

@@ -5,7 +5,7 @@ import { ClosedError } from './errors.ts'
 import type { RegionId, StoreId } from './region.ts'
 import {
   type SnapshotChunks,
-  SnapshotCutError,
+  SnapshotInterruptedError,
   type SnapshotOutcome,
   type Transport,
   type TransportCounts,
@@ -45,7 +45,7 @@ const inProcessTransportOptionsCheck = is.options<InProcessTransportOptions>({
 export class InProcessNetwork {
   readonly #deps: InProcessTransportDeps
   readonly #options: Required<InProcessTransportOptions>
-  readonly #sides = new Map<StoreId, Side>()
+  readonly #transports = new Map<StoreId, InProcessTransport>()
 
   constructor(deps: InProcessTransportDeps, options: InProcessTransportOptions = {}) {
     checkArgument('deps', deps, inProcessTransportDepsCheck)
@@ -61,20 +61,20 @@ export class InProcessNetwork {
   connect(storeId: StoreId): Transport {
     checkArgument('storeId', storeId, is.unsigned)
     const schedule = this.#deps.schedule ?? ((deliver) => void Promise.resolve().then(deliver))
-    return new Side(storeId, this.#sides, this.#deps.clock, schedule, this.#options)
+    return new InProcessTransport(storeId, this.#transports, this.#deps.clock, schedule, this.#options)
   }
 }
 
-class Side implements Transport {
+class InProcessTransport implements Transport {
   readonly storeId: StoreId
-  readonly #sides: Map<StoreId, Side>
+  readonly #transports: Map<StoreId, InProcessTransport>
   readonly #clock: Clock
   readonly #schedule: (deliver: () => void) => void
   readonly #options: Required<InProcessTransportOptions>
   readonly #queues = new Map<StoreId, Uint8Array[]>()
   readonly #unreachableAt = new Map<StoreId, Instant>()
   /** Callbacks that interrupt the snapshots this transport is sending or receiving. */
-  readonly #cuts = new Set<() => void>()
+  readonly #interrupts = new Set<() => void>()
   #receiver: TransportReceiver | undefined
   #isClosed = false
   #sentCount = 0
@@ -84,13 +84,13 @@ class Side implements Transport {
 
   constructor(
     storeId: StoreId,
-    sides: Map<StoreId, Side>,
+    transports: Map<StoreId, InProcessTransport>,
     clock: Clock,
     schedule: (deliver: () => void) => void,
     options: Required<InProcessTransportOptions>,
   ) {
     this.storeId = storeId
-    this.#sides = sides
+    this.#transports = transports
     this.#clock = clock
     this.#schedule = schedule
     this.#options = options
@@ -99,9 +99,9 @@ class Side implements Transport {
   start(receiver: TransportReceiver): void {
     if (this.#isClosed) throw new ClosedError('in-process transport')
     assert(this.#receiver === undefined, 'a transport must be started only once')
-    assert(!this.#sides.has(this.storeId), 'a store has only one transport at a time')
+    assert(!this.#transports.has(this.storeId), 'a store has only one transport at a time')
     this.#receiver = receiver
-    this.#sides.set(this.storeId, this)
+    this.#transports.set(this.storeId, this)
   }
 
   send(to: StoreId, _regionId: RegionId, message: Uint8Array): boolean {
@@ -128,21 +128,21 @@ class Side implements Transport {
     if (queue === undefined) return
     for (const message of queue) {
       // Look up the target for each message, because a receiver may close either transport.
-      const side = this.#isClosed ? undefined : this.#sides.get(to)
-      const receiver = side === undefined ? undefined : side.#receiver
+      const transport = this.#isClosed ? undefined : this.#transports.get(to)
+      const receiver = transport === undefined ? undefined : transport.#receiver
       if (receiver === undefined) this.#droppedCount++
       else {
         this.#sentCount++
         receiver.onMessage(this.storeId, message)
       }
     }
-    if (!this.#sides.has(to)) this.#tellUnreachable(to)
+    if (!this.#transports.has(to)) this.#reportUnreachable(to)
   }
 
-  #tellUnreachable(storeId: StoreId): void {
+  #reportUnreachable(storeId: StoreId): void {
     const now = this.#clock.now()
-    const toldAt = this.#unreachableAt.get(storeId)
-    if (this.#isClosed || (toldAt !== undefined && now - toldAt < unreachableIntervalMs)) return
+    const reportedAt = this.#unreachableAt.get(storeId)
+    if (this.#isClosed || (reportedAt !== undefined && now - reportedAt < unreachableIntervalMs)) return
     this.#unreachableAt.set(storeId, now)
     this.#receiver?.onUnreachable(storeId)
   }
@@ -160,60 +160,64 @@ class Side implements Transport {
     try {
       await new Promise<void>((resolve) => this.#schedule(resolve))
       if (this.#isClosed) return 'closed'
-      const target = this.#sides.get(to)
+      const target = this.#transports.get(to)
       if (target === undefined) {
-        this.#tellUnreachable(to)
+        this.#reportUnreachable(to)
         return 'unreachable'
       }
       if (target.#receivingCount >= this.#options.maxSnapshotCount) return 'busy'
-      return await this.#handOver(target, header, content)
+      return await this.#transferSnapshot(target, header, content)
     } finally {
       this.#sendingCount--
     }
   }
 
-  async #handOver(target: Side, header: Uint8Array, content: SnapshotChunks): Promise<SnapshotOutcome> {
+  async #transferSnapshot(
+    target: InProcessTransport,
+    header: Uint8Array,
+    content: SnapshotChunks,
+  ): Promise<SnapshotOutcome> {
     const from = this.storeId
     let hasSourceFailed = false
-    let cut: () => void = () => {}
-    const isCut = new Promise<'interrupted'>((resolve) => {
-      cut = () => resolve('interrupted')
+    let interrupt: () => void = () => {}
+    const interrupted = new Promise<'interrupted'>((resolve) => {
+      interrupt = () => resolve('interrupted')
     })
     async function* chunks(): AsyncGenerator<Uint8Array> {
       const source = content.open()[Symbol.asyncIterator]()
       let isAtEnd = false
       try {
         for (;;) {
-          const next = await Promise.race([source.next(), isCut])
-          if (next === 'interrupted') throw new SnapshotCutError(from)
+          const next = await Promise.race([source.next(), interrupted])
+          if (next === 'interrupted') throw new SnapshotInterruptedError(from)
           isAtEnd = next.done === true
           if (next.done === true) return
           yield next.value
         }
       } catch (cause) {
-        if (cause instanceof SnapshotCutError) throw cause
+        if (cause instanceof SnapshotInterruptedError) throw cause
         isAtEnd = true
         hasSourceFailed = true
-        throw new SnapshotCutError(from, { cause })
+        throw new SnapshotInterruptedError(from, { cause })
       } finally {
         // Not awaited, because a source that hangs must not keep the receiver waiting.
         if (!isAtEnd) source.return?.().catch(() => {})
       }
     }
     target.#receivingCount++
-    for (const side of [this, target]) side.#cuts.add(cut)
+    for (const transport of [this, target]) transport.#interrupts.add(interrupt)
     try {
-      const taken = target.#receiver!.onSnapshot(from, header, chunks()).then(() => 'taken' as const)
-      const outcome = await Promise.race([taken, isCut])
-      if (outcome === 'taken') return hasSourceFailed ? 'source-failed' : 'taken'
-      taken.catch(() => {})
+      const received = target.#receiver!.onSnapshot(from, header, chunks()).then(() => 'accepted' as const)
+      const outcome = await Promise.race([received, interrupted])
+      if (outcome === 'accepted') return hasSourceFailed ? 'source-failed' : 'accepted'
+      received.catch(() => {})
     } catch {
       // The receiver rejected the snapshot, unless the source failed or a transport was closed.
       if (hasSourceFailed) return 'source-failed'
-      if (!this.#isClosed && !target.#isClosed) return 'refused'
+      if (!this.#isClosed && !target.#isClosed) return 'rejected'
     } finally {
       target.#receivingCount--
-      for (const side of [this, target]) side.#cuts.delete(cut)
+      for (const transport of [this, target]) transport.#interrupts.delete(interrupt)
     }
     return this.#isClosed ? 'closed' : 'unreachable'
   }
@@ -225,9 +229,9 @@ class Side implements Transport {
   async close(): Promise<void> {
     if (this.#isClosed) return
     this.#isClosed = true
-    if (this.#sides.get(this.storeId) === this) this.#sides.delete(this.storeId)
+    if (this.#transports.get(this.storeId) === this) this.#transports.delete(this.storeId)
     for (const queue of this.#queues.values()) this.#droppedCount += queue.length
     this.#queues.clear()
-    for (const cut of [...this.#cuts]) cut()
+    for (const interrupt of [...this.#interrupts]) interrupt()
   }
 }

@@ -14,11 +14,10 @@ export {
   type CommandKind,
   InvalidColumnFamilyError,
   KeyModeError,
+  keyRangeCheck,
   MalformedRawDataError,
   type RawValue,
   type RawVersionFormat,
-  type RequestRange,
-  requestRangeCheck,
   type StoredVersion,
   TtlNotEnabledError,
 } from './api-version.ts'
@@ -35,7 +34,7 @@ export {
 } from './arguments.ts'
 export { assert, unreachable } from './assert.ts'
 export { type ByteCount, bytes, GiB, KiB, MiB } from './byte-count.ts'
-export { compareBytes, concatBytes, emptyBytes, equalBytes, keyInRange } from './byte-order.ts'
+export { compareBytes, concatBytes, emptyBytes, equalBytes, type KeyRange, keyInRange } from './byte-order.ts'
 export { ByteQuota } from './byte-quota.ts'
 export type { Checksum } from './checksum.ts'
 export { type Clock, type Instant, sleep, type Timer } from './clock.ts'
@@ -68,10 +67,10 @@ export {
   openModeCheck,
   parentDirectory,
 } from './file-system.ts'
-export type { BrakeLine, EngineBrakes, FlowSignals, TreeDebt } from './flow-signals.ts'
-export { engineBrakesCheck, treeDebtCheck } from './flow-signals.ts'
+export type { CompactionBacklog, FlowSignals, WriteStallThreshold, WriteStallThresholds } from './flow-signals.ts'
+export { compactionBacklogCheck, writeStallThresholdsCheck } from './flow-signals.ts'
 export { fromHex, InvalidHexError, toHex } from './hex.ts'
-export { type HttpAnswer, type HttpHandler, type HttpRequest, jsonAnswer, textAnswer } from './http-handler.ts'
+export { type HttpHandler, type HttpRequest, type HttpResponse, jsonResponse, textResponse } from './http-handler.ts'
 export {
   InProcessAddressInUseError,
   type InProcessRpcDeps,
@@ -104,7 +103,7 @@ export {
 export {
   type LockRelease,
   type LockWait,
-  type LockWaitEnd,
+  type LockWaitResult,
   type LockWaits,
   type LockWaitsSupports,
   noLockWaits,
@@ -114,12 +113,12 @@ export {
 export { chain, isPromise, type MaybePromise } from './maybe-promise.ts'
 export type { MemoryLockTable } from './memory-lock-table.ts'
 export {
-  type LockedInMemory,
   type LockRemoval,
-  lockedInMemoryCheck,
   type MemoryLock,
+  type MemoryLockEntry,
   type MemoryLocks,
   type MemoryLocksSupports,
+  memoryLockEntryCheck,
   noMemoryLocks,
 } from './memory-locks.ts'
 export type {
@@ -157,8 +156,9 @@ export {
   raftLogValueRangeCheck,
   raftLogWriteOptionsCheck,
 } from './raft-log-engine.ts'
-export { below, fraction, type Random } from './random.ts'
+export { type Random, randomBelow, randomFraction } from './random.ts'
 export type { RawWritesInFlight } from './raw-writes-in-flight.ts'
+export type { RegionRange } from './region.ts'
 export {
   type ClusterId,
   formatEpoch,
@@ -193,9 +193,9 @@ export {
   StoreNotMatchError,
   StoreStoppedError,
 } from './region-errors.ts'
-export type { AppliedWrite, RegionChange, RegionObserver, WriteBeforeHandOver } from './region-observer.ts'
+export type { AppliedWrite, RegionChange, RegionObserver, WriteBeforeHandover } from './region-observer.ts'
 export { regionObserverCheck } from './region-observer.ts'
-export type { PeerChange, RegionOperator, RegionOrder } from './region-operator.ts'
+export type { PeerChange, RegionOperator, RegionOperatorStep } from './region-operator.ts'
 export { regionOperatorCheck } from './region-operator.ts'
 export type { ReplicaRead, ReplicaReadGuard } from './replica-read.ts'
 export { replicaReadCheck } from './replica-read.ts'
@@ -239,7 +239,7 @@ export {
 } from './timestamp.ts'
 export {
   type SnapshotChunks,
-  SnapshotCutError,
+  SnapshotInterruptedError,
   type SnapshotOutcome,
   type Transport,
   type TransportCounts,
@@ -247,7 +247,16 @@ export {
   unreachableIntervalMs,
 } from './transport.ts'
 export {
-  type AdmissionRefusal,
+  maxVarintBytes,
+  putVarint,
+  VarintCursor,
+  varintBytes,
+  varintOverflow,
+  varintTruncated,
+  varintUnsafe,
+} from './varint.ts'
+export {
+  type AdmissionRejection,
   unlimitedAdmission,
   type WriteAdmission,
   type WritePurpose,

@@ -55,7 +55,7 @@ export interface EngineIterator {
    * True if the iterator has skipped versions, as {@link IterateOptions.newestVersionBytes} allows. Omitted if it never
    * does.
    */
-  readonly leavesOut?: boolean
+  readonly hasSkippedVersions?: boolean
   /**
    * Key of the current entry; may be read only while `valid`. The bytes stay intact when the iterator moves. Do not
    * modify them.

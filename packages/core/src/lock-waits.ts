@@ -43,7 +43,7 @@ export interface WaitForEdge {
  *   holder and ends with this wait. `heldKeyHash` is the hash of the key that this transaction holds and that the
  *   preceding edge waits for.
  */
-export type LockWaitEnd =
+export type LockWaitResult =
   | { readonly type: 'released'; readonly lockTs: Timestamp; readonly commitTs: Timestamp }
   | { readonly type: 'timeout' }
   | { readonly type: 'deadlock'; readonly heldKeyHash: bigint; readonly chain: readonly WaitForEdge[] }
@@ -66,7 +66,7 @@ export interface LockWaitsSupports {
 export interface LockWaits {
   readonly supports: LockWaitsSupports
   /** Waits until the lock may be free. */
-  wait(wait: LockWait): Promise<LockWaitEnd>
+  wait(wait: LockWait): Promise<LockWaitResult>
   /**
    * Wakes the waiters for these keys. If several wait for one key, the implementation decides when each of them wakes.
    */

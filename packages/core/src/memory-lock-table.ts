@@ -7,10 +7,10 @@ export interface MemoryLockTable {
   /** Must be registered with the store. It persists a region's locks before a leader transfer or merge. */
   readonly observer: RegionObserver
   /** Returns a region's locks, for a snapshot taken with this region metadata and term. */
-  ofRegion(region: Region, term: Term): MemoryLocks
+  forRegion(region: Region, term: Term): MemoryLocks
   /**
    * Removes the locks in `[start, end)` from all regions. Used by UnsafeDestroyRange, which deletes locks from this
    * store's disk without going through Raft. Keys are encoded keys.
    */
-  forgetRange(start: Uint8Array, end: Uint8Array): void
+  removeRange(start: Uint8Array, end: Uint8Array): void
 }

@@ -11,11 +11,11 @@ export interface MemoryLock {
 }
 
 export interface MemoryLocksSupports {
-  /** False when the implementation never holds a lock. `acquire` then always returns `refused`. */
+  /** False when the implementation never holds a lock. `acquire` then always returns `rejected`. */
   readonly holds: boolean
 }
 
-export interface LockedInMemory {
+export interface MemoryLockEntry {
   /** The encoded key. */
   readonly key: Uint8Array
   readonly lock: MemoryLock
@@ -54,13 +54,13 @@ export interface MemoryLocks {
    * The first `limit` locks in `[start, end)`, in key order. An empty `end` is unbounded.
    * @throws StaleCommandError, EpochNotMatchError
    */
-  scan(start: Uint8Array, end: Uint8Array, limit: number): readonly LockedInMemory[]
+  scan(start: Uint8Array, end: Uint8Array, limit: number): readonly MemoryLockEntry[]
   /**
    * Acquires all locks or none. A lock replaces an earlier one on the same key. Returns `rejected` if the memory limit
    * is reached, a leader transfer or merge is in progress, or the region has changed. The caller then writes its locks
    * to the region, which also reports any region change.
    */
-  acquire(locks: readonly LockedInMemory[]): 'acquired' | 'refused'
+  acquire(locks: readonly MemoryLockEntry[]): 'acquired' | 'rejected'
   /**
    * Call this synchronously, just before the write that puts or deletes these keys' locks in the region. Returns
    * `undefined` if none of the keys has an in-memory lock.
@@ -72,7 +72,7 @@ const nothing: MemoryLocks = {
   supports: { holds: false },
   get: () => undefined,
   scan: () => [],
-  acquire: () => 'refused',
+  acquire: () => 'rejected',
   beginRemoval: () => undefined,
 }
 
@@ -88,5 +88,5 @@ const memoryLockCheck = is.having<MemoryLock>({
   forUpdateTs: is.bigint,
   minCommitTs: is.bigint,
 })
-/** Run-time check for arguments of type {@link LockedInMemory}. */
-export const lockedInMemoryCheck = is.having<LockedInMemory>({ key: is.bytes, lock: memoryLockCheck })
+/** Run-time check for arguments of type {@link MemoryLockEntry}. */
+export const memoryLockEntryCheck = is.having<MemoryLockEntry>({ key: is.bytes, lock: memoryLockCheck })

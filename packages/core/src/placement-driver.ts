@@ -191,7 +191,7 @@ export interface PlacementDriver {
   openRegionHeartbeats(
     storeId: StoreId,
     onOperator: (operator: RegionOperator) => void,
-    onRenewed?: () => void,
+    onReconnect?: () => void,
   ): RegionHeartbeats
   /**
    * Allocates IDs for `count` new regions to be split off `region`, each with as many peers as `region`. Rejects if PD

@@ -9,7 +9,7 @@ export interface Random {
 }
 
 /** A random number, uniform over [0, 1) with 32 bits of resolution. */
-export function fraction(random: Random): number {
+export function randomFraction(random: Random): number {
   checkArgument('random', random, is.random)
   return random.uint32() / 2 ** 32
 }
@@ -18,12 +18,12 @@ export function fraction(random: Random): number {
  * Returns a uniform random integer in [0, bound). `bound` is an integer in [1, 2^32]. Uses rejection sampling to avoid
  * modulo bias.
  */
-export function below(random: Random, bound: number): number {
+export function randomBelow(random: Random, bound: number): number {
   checkArgument('random', random, is.random)
   checkArgument('bound', bound, boundCheck)
-  const fair = 2 ** 32 - (2 ** 32 % bound)
+  const unbiasedLimit = 2 ** 32 - (2 ** 32 % bound)
   for (;;) {
     const drawn = random.uint32()
-    if (drawn < fair) return drawn % bound
+    if (drawn < unbiasedLimit) return drawn % bound
   }
 }

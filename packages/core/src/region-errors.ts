@@ -119,15 +119,15 @@ export class KeyNotInRegionError extends RegionError {
 export class EpochNotMatchError extends RegionError {
   readonly code = 'REGION_EPOCH_NOT_MATCH'
   readonly regionId: RegionId
-  readonly seen: RegionEpoch
+  readonly requestEpoch: RegionEpoch
   readonly currentRegions: readonly Region[]
 
-  constructor(regionId: RegionId, seen: RegionEpoch, currentRegions: readonly Region[]) {
+  constructor(regionId: RegionId, requestEpoch: RegionEpoch, currentRegions: readonly Region[]) {
     super(
-      `region ${regionId}: request carries epoch ${formatEpoch(seen)}, current is ${currentRegions[0] ? formatEpoch(currentRegions[0].epoch) : 'unknown'}`,
+      `region ${regionId}: request carries epoch ${formatEpoch(requestEpoch)}, current is ${currentRegions[0] ? formatEpoch(currentRegions[0].epoch) : 'unknown'}`,
     )
     this.regionId = regionId
-    this.seen = seen
+    this.requestEpoch = requestEpoch
     this.currentRegions = currentRegions
   }
 }

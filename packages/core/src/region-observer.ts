@@ -29,7 +29,7 @@ export type RegionChange =
   | { readonly type: 'merge'; readonly region: Region; readonly source: Region }
 
 /** Writes to a region just before a handover. Resolves and rejects like `Kv.write`. */
-export type WriteBeforeHandOver = (changes: readonly Modify[]) => Promise<void>
+export type WriteBeforeHandover = (changes: readonly Modify[]) => Promise<void>
 
 /**
  * Receives events for the regions of one store, like a raftstore coprocessor observer in TiKV. In a node, the
@@ -51,13 +51,13 @@ export interface RegionObserver {
    * `isFirst` is true if the region is new and no other replica can have been its leader. After a split, an observer's
    * state for the parent region's keys is then still valid.
    */
-  onBeginLeading?(region: Region, term: Term, isFirst: boolean): void
+  onBecomeLeader?(region: Region, term: Term, isFirst: boolean): void
   /**
    * This store is no longer the region's leader: another replica was elected, the region was merged into another, or
    * the local replica was removed. The next leader may already have served reads and writes. Writes started here may
    * still take effect.
    */
-  onEndLeading?(region: Region): void
+  onLoseLeadership?(region: Region): void
   /**
    * A region that this store leads is about to be handed over, by a leader transfer or by a merge into another region.
    * Use this to persist state that the observer keeps only in memory.
@@ -69,13 +69,13 @@ export interface RegionObserver {
    * Afterwards, either `onHandoverAborted` or `onLoseLeadership` is called for the region. Until then, `beforeHandover`
    * is not called for it again, even if further handovers are attempted.
    */
-  beforeHandOver?(region: Region, write: WriteBeforeHandOver): MaybePromise<void>
+  beforeHandover?(region: Region, write: WriteBeforeHandover): MaybePromise<void>
   /**
    * The handover was aborted and this store is still the leader: the leader transfer did not complete, or the merge was
    * rejected or rolled back. A `RaftStore` detects this on its next tick. A transferee that receives the request late
    * may still be elected.
    */
-  onHandOverEnd?(region: Region): void
+  onHandoverAborted?(region: Region): void
   /**
    * A region has changed on this store, whether it is the leader or not. Called in log order, after the change is
    * applied and before any request is served with the new range or epoch. At all times, every key on the store belongs
@@ -96,10 +96,10 @@ export interface RegionObserver {
 
 /** Run-time check for arguments of type {@link RegionObserver}. */
 export const regionObserverCheck = is.having<RegionObserver>({
-  onBeginLeading: is.optional(is.function),
-  onEndLeading: is.optional(is.function),
-  beforeHandOver: is.optional(is.function),
-  onHandOverEnd: is.optional(is.function),
+  onBecomeLeader: is.optional(is.function),
+  onLoseLeadership: is.optional(is.function),
+  beforeHandover: is.optional(is.function),
+  onHandoverAborted: is.optional(is.function),
   onRegionChange: is.optional(is.function),
   onWrite: is.optional(is.function),
 })

@@ -16,7 +16,7 @@ export interface PeerChange {
 }
 
 /** An operator step that PD asks a region to execute. The leader may ignore it without responding. */
-export type RegionOrder =
+export type RegionOperatorStep =
   /** Changes one member, without a joint configuration. */
   | { readonly type: 'change-peer'; readonly change: PeerChange }
   /**
@@ -47,11 +47,11 @@ export interface RegionOperator {
   readonly epoch: RegionEpoch
   /** The leader, which executes the step. */
   readonly targetPeer: Peer
-  readonly order: RegionOrder
+  readonly step: RegionOperatorStep
 }
 
 const peerChangeCheck = is.having<PeerChange>({ type: is.oneOf('add-voter', 'add-learner', 'remove'), peer: peerCheck })
-const regionOrderCheck = is.variant<RegionOrder['type']>('type', {
+const regionOperatorStepCheck = is.variant<RegionOperatorStep['type']>('type', {
   'change-peer': { change: peerChangeCheck },
   'change-peers': { changes: is.arrayOf(peerChangeCheck) },
   'transfer-leader': { peer: peerCheck, peers: is.arrayOf(peerCheck) },
@@ -63,5 +63,5 @@ export const regionOperatorCheck = is.having<RegionOperator>({
   regionId: is.unsigned,
   epoch: regionEpochCheck,
   targetPeer: peerCheck,
-  order: regionOrderCheck,
+  step: regionOperatorStepCheck,
 })

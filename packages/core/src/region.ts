@@ -59,3 +59,6 @@ export function formatEpoch(epoch: RegionEpoch): string {
   checkArgument('epoch', epoch, regionEpochCheck)
   return `conf_ver ${epoch.confVer} version ${epoch.version}`
 }
+
+/** A key range with the field names of a region, so that a {@link Region} is one. An empty `endKey` is unbounded. */
+export type RegionRange = Pick<Region, 'startKey' | 'endKey'>

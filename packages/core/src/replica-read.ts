@@ -1,12 +1,13 @@
-import { type RequestRange, requestRangeCheck } from './api-version.ts'
+import { keyRangeCheck } from './api-version.ts'
 import { is } from './arguments.ts'
+import type { KeyRange } from './byte-order.ts'
 import type { Timestamp } from './timestamp.ts'
 
 /** A transactional read served by a replica that may not be the leader. */
 export interface ReplicaRead {
   readonly readTs: Timestamp
   /** Encoded keys. */
-  readonly ranges: readonly RequestRange[]
+  readonly ranges: readonly KeyRange[]
 }
 
 /**
@@ -24,8 +25,8 @@ export interface ReplicaReadGuard {
    */
   check(read: ReplicaRead): Uint8Array | undefined
   /** Called on the follower's store. Converts a rejection from `check` to the error for the reader. */
-  errorOf(refusal: Uint8Array): Error
+  toError(rejection: Uint8Array): Error
 }
 
 /** Run-time check for arguments of type {@link ReplicaRead}. */
-export const replicaReadCheck = is.having<ReplicaRead>({ readTs: is.bigint, ranges: is.arrayOf(requestRangeCheck) })
+export const replicaReadCheck = is.having<ReplicaRead>({ readTs: is.bigint, ranges: is.arrayOf(keyRangeCheck) })

@@ -12,7 +12,7 @@ export interface RpcCallOptions {
    * Attempts to connect even during the reconnect backoff after a failure. For callers that do their own backoff. By
    * default, such calls fail immediately.
    */
-  readonly skipsBackoff?: boolean
+  readonly skipBackoff?: boolean
 }
 
 /**
@@ -44,7 +44,7 @@ export interface RpcCallStream<Req, Res> {
 
 export interface RpcSupports {
   /** True if calls go over a network, so that batching commands saves time. False if calls are nearly free. */
-  readonly batchingPays: boolean
+  readonly prefersBatching: boolean
 }
 
 /**

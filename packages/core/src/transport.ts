@@ -10,7 +10,7 @@ import type { RegionId, StoreId } from './region.ts'
  * - `source-failed`: this store could not read the snapshot's content.
  * - `closed`: this transport was closed.
  */
-export type SnapshotOutcome = 'taken' | 'refused' | 'busy' | 'unreachable' | 'source-failed' | 'closed'
+export type SnapshotOutcome = 'accepted' | 'rejected' | 'busy' | 'unreachable' | 'source-failed' | 'closed'
 
 /** The content of a Raft snapshot. */
 export interface SnapshotChunks {
@@ -21,8 +21,8 @@ export interface SnapshotChunks {
 }
 
 /** A snapshot transfer was interrupted before it completed. */
-export class SnapshotCutError extends StrataError {
-  readonly code = 'CORE_SNAPSHOT_CUT'
+export class SnapshotInterruptedError extends StrataError {
+  readonly code = 'CORE_SNAPSHOT_INTERRUPTED'
   /** The store that sent the snapshot. */
   readonly storeId: StoreId
   constructor(storeId: StoreId, options?: ErrorOptions) {
@@ -44,7 +44,7 @@ export interface TransportReceiver {
   /**
    * Called with a snapshot from another store. Resolve once the whole snapshot has arrived, which reports `accepted` to
    * the sender, or reject to decline it. `chunks` yields the sender's bytes, possibly with different chunk sizes. If
-   * the transfer is interrupted, the iteration throws {@link SnapshotCutError} and the receiver must discard the
+   * the transfer is interrupted, the iteration throws {@link SnapshotInterruptedError} and the receiver must discard the
    * partial data.
    */
   onSnapshot(from: StoreId, header: Uint8Array, chunks: AsyncIterable<Uint8Array>): Promise<void>

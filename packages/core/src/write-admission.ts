@@ -3,7 +3,7 @@ import type { Instant } from './clock.ts'
 import type { MaybePromise } from './maybe-promise.ts'
 
 /** A write was rejected because of the engine's compaction backlog. */
-export interface AdmissionRefusal {
+export interface AdmissionRejection {
   /** How long the client should wait before retrying. Always finite. If 0, the client uses its own backoff. */
   readonly retryAfterMs: number
 }
@@ -21,7 +21,7 @@ export type WritePurpose = 'normal' | 'release'
  */
 export interface WriteAdmission {
   /** Called before a command acquires its latches. A rejected command fails with a ServerIsBusyError. */
-  admit(): 'go' | AdmissionRefusal
+  admit(): 'go' | AdmissionRejection
   /**
    * Called once the size of the write is known and the command holds its latches. Waits while writes are throttled, and
    * rejects the write if that would hold the latches for too long (at most 10 seconds). Returns `deadline` when the
@@ -31,7 +31,7 @@ export interface WriteAdmission {
     writeBytes: number,
     deadline: Instant,
     purpose: WritePurpose,
-  ): MaybePromise<'charged' | 'deadline' | AdmissionRefusal>
+  ): MaybePromise<'charged' | 'deadline' | AdmissionRejection>
   /** Refunds the bytes charged for a write that failed. */
   refund(writeBytes: number): void
 }

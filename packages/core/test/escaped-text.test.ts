@@ -1,4 +1,4 @@
-import { below, fromEscapedText, fromHex, InvalidEscapeError, seededRandom, toEscapedText } from '@stratakv/core'
+import { fromEscapedText, fromHex, InvalidEscapeError, randomBelow, seededRandom, toEscapedText } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 
 const utf8 = (text: string) => new TextEncoder().encode(text)
@@ -12,8 +12,8 @@ describe('toEscapedText', () => {
     ['a\nb\0', 'a\\x0ab\\x00'],
     // Would reverse the direction of the following text.
     ['a\u202eb', 'a\\xe2\\x80\\xaeb'],
-  ])('shows %j as %s', (text, shown) => {
-    expect(toEscapedText(utf8(text))).toBe(shown)
+  ])('shows %j as %s', (text, formatted) => {
+    expect(toEscapedText(utf8(text))).toBe(formatted)
   })
 
   it.each([
@@ -25,8 +25,8 @@ describe('toEscapedText', () => {
     // A replacement character that really is in the key.
     ['efbfbd', '\ufffd'],
     ['efbbbf61', '\\xef\\xbb\\xbfa'],
-  ])('formats the bytes %s as %s', (hex, shown) => {
-    expect(toEscapedText(fromHex(hex))).toBe(shown)
+  ])('formats the bytes %s as %s', (hex, formatted) => {
+    expect(toEscapedText(fromHex(hex))).toBe(formatted)
   })
 })
 
@@ -34,7 +34,7 @@ describe('fromEscapedText', () => {
   it('round-trips every key', () => {
     const random = seededRandom(7)
     for (let round = 0; round < 500; round++) {
-      const bytes = Uint8Array.from({ length: round % 23 }, () => below(random, 256))
+      const bytes = Uint8Array.from({ length: round % 23 }, () => randomBelow(random, 256))
       expect(fromEscapedText(toEscapedText(bytes))).toEqual(bytes)
     }
   })

@@ -9,8 +9,8 @@ flowSignalsCompliance(
     create() {
       const state = { files: 0, deletions: 0, closed: false }
       const signals: FlowSignals = {
-        brakes: { level0Files: { slow: 8, stop: 12 }, pendingCompactionBytes: { slow: 100, stop: 100 } },
-        debts() {
+        stallThresholds: { level0Files: { slow: 8, stop: 12 }, pendingCompactionBytes: { slow: 100, stop: 100 } },
+        backlogs() {
           if (state.closed) return []
           const nothing = { waitingMemtables: 0, level0Files: 0, pendingCompactionBytes: 0 }
           const pendingCompactionBytes = state.files < 4 ? 0 : state.files * 1000
@@ -38,7 +38,7 @@ flowSignalsCompliance(
           write: () => {
             state.files++
           },
-          rest: () => {
+          idle: () => {
             state.files--
           },
         },

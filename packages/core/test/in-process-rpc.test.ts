@@ -40,11 +40,11 @@ function setUp(...methods: Parameters<InProcessServers['serve']>[1]) {
 
 describe('in-process rpc', () => {
   it('returns a synchronous response by reference, without a promise', () => {
-    const answer = {}
-    const { rpc, server, clock } = setUp(unary(get, () => answer))
+    const response = {}
+    const { rpc, server, clock } = setUp(unary(get, () => response))
     const given = rpc.unary(address, get, {}, { timeoutMs: 1000, signal: new AbortController().signal })
     expect(isPromise(given)).toBe(false)
-    expect(given).toBe(answer)
+    expect(given).toBe(response)
     expect(server.runningCount).toBe(0)
     clock.assertIdle()
   })
@@ -93,16 +93,16 @@ describe('in-process rpc', () => {
   })
 
   it('closes one caller without disturbing another', async () => {
-    const answers: ((answer: object) => void)[] = []
-    const { servers, rpc, clock } = setUp(unary(get, () => new Promise((resolve) => answers.push(resolve))))
+    const responses: ((response: object) => void)[] = []
+    const { servers, rpc, clock } = setUp(unary(get, () => new Promise((resolve) => responses.push(resolve))))
     const other = inProcessRpc({ clock }, servers)
     const mine = Promise.resolve(rpc.unary(address, get, {})).catch((error) => error)
     const theirs = other.unary(address, get, {})
     await rpc.close()
     expect(await mine).toMatchObject({ status: rpcStatus.cancelled })
-    const answer = {}
-    for (const give of answers) give(answer)
-    expect(await theirs).toBe(answer)
+    const response = {}
+    for (const give of responses) give(response)
+    expect(await theirs).toBe(response)
   })
 
   it('fails a stream whose writer ignores backpressure', async () => {

@@ -1,4 +1,4 @@
-import { compareBytes, equalBytes, keyInRange, type LockedInMemory, type MemoryLocks, toHex } from '@stratakv/core'
+import { compareBytes, equalBytes, keyInRange, type MemoryLockEntry, type MemoryLocks, toHex } from '@stratakv/core'
 import { memoryLocksCompliance } from '@stratakv/core/compliance'
 import { describe, expect, it } from 'vitest'
 
@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 memoryLocksCompliance({ describe, it, expect }, { create: () => ({ locks: plainLocks(100), tooManyCount: 101 }) })
 
 function plainLocks(maxCount: number): MemoryLocks {
-  let entries: readonly LockedInMemory[] = []
+  let entries: readonly MemoryLockEntry[] = []
   const without = (keys: readonly Uint8Array[]) =>
     entries.filter((entry) => !keys.some((key) => equalBytes(key, entry.key)))
   return {
@@ -16,7 +16,7 @@ function plainLocks(maxCount: number): MemoryLocks {
     acquire(locks) {
       const taken = structuredClone(locks)
       const next = [...without(locks.map(({ key }) => key)), ...taken]
-      if (next.length > maxCount) return 'refused'
+      if (next.length > maxCount) return 'rejected'
       entries = next.sort((left, right) => compareBytes(left.key, right.key))
       return 'acquired'
     },

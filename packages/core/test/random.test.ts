@@ -1,4 +1,4 @@
-import { below, fraction, InvalidArgumentError, type Random } from '@stratakv/core'
+import { InvalidArgumentError, type Random, randomBelow, randomFraction } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 
 /** Returns these numbers in order, and throws when they run out. */
@@ -16,21 +16,21 @@ function scripted(...numbers: readonly number[]): Random & { leftCount(): number
 
 describe('below', () => {
   it('is the remainder of a draw', () => {
-    expect(below(scripted(0), 10)).toBe(0)
-    expect(below(scripted(27), 10)).toBe(7)
-    expect(below(scripted(2 ** 32 - 1), 2 ** 32)).toBe(2 ** 32 - 1)
-    expect(below(scripted(2 ** 32 - 1), 1)).toBe(0)
+    expect(randomBelow(scripted(0), 10)).toBe(0)
+    expect(randomBelow(scripted(27), 10)).toBe(7)
+    expect(randomBelow(scripted(2 ** 32 - 1), 2 ** 32)).toBe(2 ** 32 - 1)
+    expect(randomBelow(scripted(2 ** 32 - 1), 1)).toBe(0)
   })
 
   it('redraws values that would cause modulo bias', () => {
     // 2^32 = 1431655765 * 3 + 1: only the very last number is rejected for a bound of 3.
-    expect(below(scripted(2 ** 32 - 2), 3)).toBe(2)
+    expect(randomBelow(scripted(2 ** 32 - 2), 3)).toBe(2)
     const random = scripted(2 ** 32 - 1, 2 ** 32 - 1, 4)
-    expect(below(random, 3)).toBe(1)
+    expect(randomBelow(random, 3)).toBe(1)
     expect(random.leftCount()).toBe(0)
     // The worst bound: nearly half of all draws are rejected.
     const half = 2 ** 31 + 1
-    expect(below(scripted(half, 2 ** 32 - 1, half - 1), half)).toBe(half - 1)
+    expect(randomBelow(scripted(half, 2 ** 32 - 1, half - 1), half)).toBe(half - 1)
   })
 
   it('maps equally many draws to each result', () => {
@@ -38,22 +38,22 @@ describe('below', () => {
     for (const bound of [1, 2, 3, 5, 7, 12, 40]) {
       const fair = 2 ** 32 - (2 ** 32 % bound)
       expect(fair % bound).toBe(0)
-      expect(below(scripted(fair - 1), bound)).toBe(bound - 1)
-      if (fair < 2 ** 32) expect(below(scripted(fair, 0), bound)).toBe(0)
+      expect(randomBelow(scripted(fair - 1), bound)).toBe(bound - 1)
+      if (fair < 2 ** 32) expect(randomBelow(scripted(fair, 0), bound)).toBe(0)
     }
   })
 
   it('rejects invalid bounds', () => {
     for (const bound of [0, -1, 1.5, Number.NaN, 2 ** 32 + 1]) {
-      expect(() => below(scripted(1), bound)).toThrow(InvalidArgumentError)
+      expect(() => randomBelow(scripted(1), bound)).toThrow(InvalidArgumentError)
     }
   })
 })
 
 describe('fraction', () => {
   it('is in [0, 1)', () => {
-    expect(fraction(scripted(0))).toBe(0)
-    expect(fraction(scripted(2 ** 31))).toBe(0.5)
-    expect(fraction(scripted(2 ** 32 - 1))).toBeLessThan(1)
+    expect(randomFraction(scripted(0))).toBe(0)
+    expect(randomFraction(scripted(2 ** 31))).toBe(0.5)
+    expect(randomFraction(scripted(2 ** 32 - 1))).toBeLessThan(1)
   })
 })

@@ -13,7 +13,7 @@ describe('seededRandom', () => {
 
   it('matches a bigint reference implementation', () => {
     const state = expand(7n)
-    const twin = () => {
+    const reference = () => {
       const result = (rotate((state[1]! * 5n) % word, 7n) * 9n) % word
       const shifted = (state[1]! << 9n) % word
       state[2]! ^= state[0]!
@@ -24,7 +24,7 @@ describe('seededRandom', () => {
       state[3] = rotate(state[3]!, 11n)
       return Number(result)
     }
-    expect(draws(seededRandom(7), 1_000)).toEqual(Array.from({ length: 1_000 }, twin))
+    expect(draws(seededRandom(7), 1_000)).toEqual(Array.from({ length: 1_000 }, reference))
   })
 
   it('differs for nearby seeds, including in their high bits', () => {

@@ -1,9 +1,9 @@
-import type { AdmissionRefusal, WriteAdmission } from '@stratakv/core'
+import type { AdmissionRejection, WriteAdmission } from '@stratakv/core'
 import { writeAdmissionCompliance } from '@stratakv/core/compliance'
 import { describe, expect, it } from 'vitest'
 
 /** The result of a charge that has waited too long. */
-type Late = 'deadline' | AdmissionRefusal
+type Late = 'deadline' | AdmissionRejection
 
 // Tests the suite itself with a simple implementation that throttles writes. The one in core never does, so half of
 // the suite would not run.
@@ -12,7 +12,7 @@ writeAdmissionCompliance(
   {
     create() {
       const state = { now: 0, closed: false, busy: false }
-      let waits: { endsAt: number; late: Late; end: (verdict: 'charged' | Late) => void }[] = []
+      let waits: { endsAt: number; late: Late; end: (result: 'charged' | Late) => void }[] = []
       const admission: WriteAdmission = {
         admit: () => (state.busy ? { retryAfterMs: 10 } : 'go'),
         charge(_writeBytes, deadline, purpose) {

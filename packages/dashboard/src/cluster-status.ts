@@ -4,7 +4,7 @@ export interface ClusterStatus {
   readonly stores: readonly StoreStatus[]
   readonly regions: RegionCounts
   readonly schedulers: readonly SchedulerStatus[]
-  readonly moves: readonly MoveStatus[]
+  readonly operators: readonly OperatorCount[]
 }
 
 export interface StoreStatus {
@@ -47,7 +47,7 @@ export interface SchedulerStatus {
 }
 
 /** The number of running operators of one kind. */
-export interface MoveStatus {
+export interface OperatorCount {
   readonly reason: string
   readonly count: number
 }

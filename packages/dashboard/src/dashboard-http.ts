@@ -1,12 +1,12 @@
-import { checkArgument, type HttpAnswer, type HttpHandler, type HttpRequest, is, textAnswer } from '@stratakv/core'
+import { checkArgument, type HttpHandler, type HttpRequest, type HttpResponse, is, textResponse } from '@stratakv/core'
 import { openSite, type Site, siteCheck } from './site.ts'
 
 /** How the dashboard reaches the cluster. Both methods reject if the target is unreachable. */
 export interface ClusterAccess {
   /** Sends a request to PD. `path` starts with `/pd/api/` and includes the query. */
-  askPlacementDriver(path: string, signal?: AbortSignal): Promise<HttpAnswer>
+  requestPlacementDriver(path: string, signal?: AbortSignal): Promise<HttpResponse>
   /** Sends a request to a store's status port. `path` includes the query. */
-  askStore(storeId: number, path: string, signal?: AbortSignal): Promise<HttpAnswer>
+  requestStore(storeId: number, path: string, signal?: AbortSignal): Promise<HttpResponse>
 }
 
 /** The status port paths that the dashboard may read. */
@@ -25,7 +25,7 @@ const storePaths = new Set([
 /** The paths under `/dashboard/api/data/` that a store serves. */
 const dataNames = new Set(['keys', 'key', 'value'])
 
-const clusterAccessCheck = is.implementing('ClusterAccess', 'askPlacementDriver', 'requestStore')
+const clusterAccessCheck = is.implementing('ClusterAccess', 'requestPlacementDriver', 'requestStore')
 
 /**
  * Serves the dashboard under `/dashboard/`. The browser talks only to the node that served the pages, which proxies to
@@ -45,46 +45,55 @@ export function dashboardHttp(cluster: ClusterAccess, site?: Site): HttpHandler 
   return async (request) => {
     const { method, path } = request
     if (path !== '/dashboard' && !path.startsWith('/dashboard/')) return undefined
-    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'method not allowed: use GET\n')
+    if (method !== 'GET' && method !== 'HEAD') return textResponse(405, 'method not allowed: use GET\n')
     // The pages use relative URLs, so the path needs a trailing slash.
-    if (path === '/dashboard') return { ...textAnswer(308, ''), headers: { location: 'dashboard/' } }
+    if (path === '/dashboard') return { ...textResponse(308, ''), headers: { location: 'dashboard/' } }
     const name = path.slice('/dashboard/'.length)
-    if (name.startsWith('api/')) return answerApi(cluster, name.slice('api/'.length), request)
+    if (name.startsWith('api/')) return handleApi(cluster, name.slice('api/'.length), request)
     opening ??= site === undefined ? openSite() : Promise.resolve(site)
-    const answer = (await opening).answer(name || 'index.html', request)
-    if (answer === undefined && name === '') return textAnswer(404, 'the pages are not built: run `npm run build`\n')
-    return answer
+    const response = (await opening).respond(name || 'index.html', request)
+    if (response === undefined && name === '')
+      return textResponse(404, 'the pages are not built: run `npm run build`\n')
+    return response
   }
 }
 
-async function answerApi(cluster: ClusterAccess, name: string, request: HttpRequest): Promise<HttpAnswer | undefined> {
+async function handleApi(
+  cluster: ClusterAccess,
+  name: string,
+  request: HttpRequest,
+): Promise<HttpResponse | undefined> {
   const { query, search = query.toString(), signal } = request
   const [area, ...rest] = name.split('/')
   const path = (parts: readonly string[]) =>
     search === '' ? parts.join('/') : `${parts.join('/')}?${search.replace(/^\?/, '')}`
   try {
     if (area === 'pd' && rest.length > 0) {
-      return await cluster.askPlacementDriver(`/pd/api/v1/${path(rest)}`, signal)
+      return await cluster.requestPlacementDriver(`/pd/api/v1/${path(rest)}`, signal)
     }
     if (name === 'keyvisual/heatmaps') {
-      const answer = await cluster.askPlacementDriver(`/pd/api/v1/${path([area!, ...rest])}`, signal)
-      return answer.status === 404 ? textAnswer(404, "Key Visualizer requires StrataKV's PD\n") : answer
+      const response = await cluster.requestPlacementDriver(`/pd/api/v1/${path([area!, ...rest])}`, signal)
+      return response.status === 404 ? textResponse(404, "Key Visualizer requires StrataKV's PD\n") : response
     }
     if (area === 'data' && dataNames.has(rest.join('/')))
-      return await cluster.askStore(await anyStore(cluster, signal), `/dashboard/api/${path([area, ...rest])}`, signal)
-    const [id = '', ...asked] = rest
-    if (area === 'stores' && /^\d{1,15}$/.test(id) && storePaths.has(asked.join('/'))) {
-      return await cluster.askStore(Number(id), `/${path(asked)}`, signal)
+      return await cluster.requestStore(
+        await anyStore(cluster, signal),
+        `/dashboard/api/${path([area, ...rest])}`,
+        signal,
+      )
+    const [id = '', ...storePath] = rest
+    if (area === 'stores' && /^\d{1,15}$/.test(id) && storePaths.has(storePath.join('/'))) {
+      return await cluster.requestStore(Number(id), `/${path(storePath)}`, signal)
     }
     return undefined
   } catch (error) {
-    return textAnswer(502, `${error instanceof Error ? error.message : String(error)}\n`)
+    return textResponse(502, `${error instanceof Error ? error.message : String(error)}\n`)
   }
 }
 
 /** Picks a store that is up; any store can read the data of the whole cluster. @throws Error if there is none */
 async function anyStore(cluster: ClusterAccess, signal: AbortSignal | undefined): Promise<number> {
-  const { body } = await cluster.askPlacementDriver('/pd/api/v1/stores', signal)
+  const { body } = await cluster.requestPlacementDriver('/pd/api/v1/stores', signal)
   const text = typeof body === 'string' ? body : new TextDecoder().decode(body)
   const { stores } = JSON.parse(text) as StoreList
   const found = stores.find(({ store }) => store.state_name === 'Up' && store.status_address)

@@ -8,5 +8,5 @@ export interface HistoryReport {
   readonly from: number
   readonly interval_ms: number
   /** One value per interval for each metric name. `null` means no data, usually because the store was not running. */
-  readonly figures: Readonly<Record<string, readonly (number | null)[]>>
+  readonly metrics: Readonly<Record<string, readonly (number | null)[]>>
 }

@@ -6,7 +6,7 @@
  */
 export type {
   ClusterStatus,
-  MoveStatus,
+  OperatorCount,
   RegionCounts,
   SchedulerStatus,
   StoreStatus,

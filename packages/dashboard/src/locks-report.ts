@@ -35,7 +35,7 @@ export interface LocksReport {
   /** Number of locks found. `locks` contains at most the oldest 1000. */
   readonly lock_count: number
   /** False if the scan of the on-disk locks ran out of time. */
-  readonly is_whole: boolean
+  readonly is_complete: boolean
   readonly waits: readonly RunningWaitReport[]
   /** Recent deadlocks, each with its wait-for cycle. The last transaction in `chain` was aborted. */
   readonly deadlocks: readonly { readonly time: string; readonly chain: readonly WaitReport[] }[]

@@ -1,4 +1,4 @@
-import { checkArgument, type HttpAnswer, is } from '@stratakv/core'
+import { checkArgument, type HttpResponse, is } from '@stratakv/core'
 import { securityHeaders } from './site.ts'
 
 /** Why the form is shown again. */
@@ -12,7 +12,7 @@ const failures: Record<SignInFailure, string> = {
 const signInFailureCheck = is.keyOf<SignInFailure>({ unknown: true, wrong: true })
 
 /** Returns the sign-in page, which needs no JavaScript. The form posts `token=TOKEN` to the page's own URL. */
-export function signInPage(failure?: SignInFailure): HttpAnswer {
+export function signInPage(failure?: SignInFailure): HttpResponse {
   if (failure !== undefined) checkArgument('failure', failure, signInFailureCheck)
   const alert = failure === undefined ? '' : `<p class="failure" role="alert" id="failure">${failures[failure]}</p>`
   const body = `<!doctype html>
@@ -30,12 +30,12 @@ export function signInPage(failure?: SignInFailure): HttpAnswer {
       <form method="post" class="panel">
         <h1>StrataKV</h1>
         ${alert}
-        <label for="token">Token of the cluster</label>
+        <label for="token">Access token</label>
         <input id="token" name="token" type="password" autocomplete="current-password" spellcheck="false" required
           autofocus aria-describedby="${failure === undefined ? '' : 'failure '}where" />
         <button>Sign in</button>
-        <p class="quiet" id="where">
-          This node prints the token when it starts. On a machine of the cluster, a command shows it:
+        <p class="muted" id="where">
+          The node prints the token at startup. You can also run this on any machine of the cluster:
           <code>stratakv dashboard token</code>
         </p>
       </form>

@@ -4,12 +4,12 @@ import { extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
-import { checkArgument, type HttpAnswer, type HttpRequest, is } from '@stratakv/core'
+import { checkArgument, type HttpRequest, type HttpResponse, is } from '@stratakv/core'
 
 /** Static files in memory. */
 export interface Site {
   /** Returns `undefined` if there is no such file. */
-  answer(name: string, request: HttpRequest): HttpAnswer | undefined
+  respond(name: string, request: HttpRequest): HttpResponse | undefined
 }
 
 const contentTypes: Record<string, string> = {
@@ -46,7 +46,7 @@ export async function openSite(directory = builtPages): Promise<Site> {
     await Promise.all(names.map(async (name) => [name, await openFile(join(directory, name))] as const)),
   )
   return {
-    answer(name, { headers }) {
+    respond(name, { headers }) {
       const file = files.get(name)
       if (file === undefined) return undefined
       const isZipped = /\bgzip\b/.test(headers?.['accept-encoding'] ?? '')
@@ -60,14 +60,14 @@ export async function openSite(directory = builtPages): Promise<Site> {
 }
 
 /** A file in one content encoding. */
-interface SentFile {
+interface EncodedFile {
   readonly body: Uint8Array
   /** Differs per encoding, so that caches never confuse them. */
   readonly etag: string
 }
 
 /** Compresses the file once, instead of on every request. */
-async function openFile(path: string): Promise<{ readonly plain: SentFile; readonly zipped: SentFile }> {
+async function openFile(path: string): Promise<{ readonly plain: EncodedFile; readonly zipped: EncodedFile }> {
   const body = await readFile(path)
   const hash = createHash('sha256').update(body).digest('base64url')
   return { plain: { body, etag: `"${hash}"` }, zipped: { body: await zip(body), etag: `"${hash}-gzip"` } }

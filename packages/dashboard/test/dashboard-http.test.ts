@@ -2,20 +2,20 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { type HttpHandler, jsonAnswer, textAnswer } from '@stratakv/core'
+import { type HttpHandler, jsonResponse, textResponse } from '@stratakv/core'
 import { type ClusterAccess, dashboardHttp, openSite } from '@stratakv/dashboard'
 import { describe, expect, it, onTestFinished } from 'vitest'
 
 /** Echoes each request. */
 const echo: ClusterAccess = {
-  askPlacementDriver: async (path) => jsonAnswer(200, { pd: path }),
-  askStore: async (storeId, path) => jsonAnswer(200, { storeId, path }),
+  requestPlacementDriver: async (path) => jsonResponse(200, { pd: path }),
+  requestStore: async (storeId, path) => jsonResponse(200, { storeId, path }),
 }
 
-async function ask(handle: HttpHandler, target: string, headers: Record<string, string> = {}, method = 'GET') {
+async function get(handle: HttpHandler, target: string, headers: Record<string, string> = {}, method = 'GET') {
   const { pathname, searchParams, search } = new URL(target, 'http://node')
-  const answer = await handle({ method, path: pathname, query: searchParams, search, body: '', headers })
-  return answer && { ...answer, text: String(answer.body) }
+  const response = await handle({ method, path: pathname, query: searchParams, search, body: '', headers })
+  return response && { ...response, text: String(response.body) }
 }
 
 async function siteOf(files: Record<string, string>) {
@@ -28,24 +28,24 @@ async function siteOf(files: Record<string, string>) {
 describe('the pages', () => {
   it('are served with headers that block third-party scripts', async () => {
     const handle = dashboardHttp(echo, await siteOf({ 'index.html': '<p>', 'dashboard.js': 'go()' }))
-    const page = await ask(handle, '/dashboard/')
+    const page = await get(handle, '/dashboard/')
     expect(page).toMatchObject({ status: 200, text: '<p>', contentType: 'text/html; charset=utf-8' })
     expect(page?.headers?.['content-security-policy']).toContain("default-src 'self'")
-    expect(await ask(handle, '/dashboard/dashboard.js')).toMatchObject({ text: 'go()' })
-    expect(await ask(handle, '/dashboard')).toMatchObject({ status: 308, headers: { location: 'dashboard/' } })
+    expect(await get(handle, '/dashboard/dashboard.js')).toMatchObject({ text: 'go()' })
+    expect(await get(handle, '/dashboard')).toMatchObject({ status: 308, headers: { location: 'dashboard/' } })
   })
 
   it('are not sent again to a browser that has cached them', async () => {
     const handle = dashboardHttp(echo, await siteOf({ 'index.html': '<p>' }))
-    const etag = (await ask(handle, '/dashboard/'))!.headers!.etag!
-    expect(await ask(handle, '/dashboard/', { 'if-none-match': etag })).toMatchObject({ status: 304, text: '' })
+    const etag = (await get(handle, '/dashboard/'))!.headers!.etag!
+    expect(await get(handle, '/dashboard/', { 'if-none-match': etag })).toMatchObject({ status: 304, text: '' })
   })
 
   it('are compressed for browsers that accept gzip', async () => {
     const text = 'go()\n'.repeat(1000)
     const handle = dashboardHttp(echo, await siteOf({ 'dashboard.js': text }))
-    const plain = (await ask(handle, '/dashboard/dashboard.js'))!
-    const zipped = (await ask(handle, '/dashboard/dashboard.js', { 'accept-encoding': 'gzip, deflate, br' }))!
+    const plain = (await get(handle, '/dashboard/dashboard.js'))!
+    const zipped = (await get(handle, '/dashboard/dashboard.js', { 'accept-encoding': 'gzip, deflate, br' }))!
     expect([plain.text, plain.headers!['content-encoding']]).toEqual([text, undefined])
     expect(zipped.headers).toMatchObject({ 'content-encoding': 'gzip', vary: 'accept-encoding' })
     expect(gunzipSync(zipped.body as Uint8Array).toString()).toBe(text)
@@ -56,14 +56,14 @@ describe('the pages', () => {
   it('are the only files that are served', async () => {
     const handle = dashboardHttp(echo, await siteOf({ 'index.html': '<p>' }))
     for (const name of ['../site.ts', '%2e%2e/site.ts', '/etc/passwd', 'missing.js']) {
-      expect(await ask(handle, `/dashboard/${name}`), name).toBeUndefined()
+      expect(await get(handle, `/dashboard/${name}`), name).toBeUndefined()
     }
-    expect(await ask(handle, '/metrics')).toBeUndefined()
-    expect(await ask(handle, '/dashboard/', {}, 'POST')).toMatchObject({ status: 405 })
+    expect(await get(handle, '/metrics')).toBeUndefined()
+    expect(await get(handle, '/dashboard/', {}, 'POST')).toMatchObject({ status: 405 })
   })
 
   it('explain how to build them when they are missing', async () => {
-    expect(await ask(dashboardHttp(echo, await siteOf({})), '/dashboard/')).toMatchObject({
+    expect(await get(dashboardHttp(echo, await siteOf({})), '/dashboard/')).toMatchObject({
       status: 404,
       text: 'the pages are not built: run `npm run build`\n',
     })
@@ -73,10 +73,10 @@ describe('the pages', () => {
 describe('the API paths', () => {
   it('proxy to PD and the stores', async () => {
     const handle = dashboardHttp(echo)
-    const answer = async (path: string) => JSON.parse((await ask(handle, `/dashboard/api/${path}`))!.text)
-    expect(await answer('pd/region/key/a%2Fb?x=%ff')).toEqual({ pd: '/pd/api/v1/region/key/a%2Fb?x=%ff' })
-    expect(await answer('stores/3/locks')).toEqual({ storeId: 3, path: '/locks' })
-    expect(await answer('keyvisual/heatmaps?type=read_keys')).toEqual({
+    const response = async (path: string) => JSON.parse((await get(handle, `/dashboard/api/${path}`))!.text)
+    expect(await response('pd/region/key/a%2Fb?x=%ff')).toEqual({ pd: '/pd/api/v1/region/key/a%2Fb?x=%ff' })
+    expect(await response('stores/3/locks')).toEqual({ storeId: 3, path: '/locks' })
+    expect(await response('keyvisual/heatmaps?type=read_keys')).toEqual({
       pd: '/pd/api/v1/keyvisual/heatmaps?type=read_keys',
     })
   })
@@ -86,30 +86,33 @@ describe('the API paths', () => {
       store: { id, state_name, status_address },
     })
     const stores = [store(1, 'Down', 'a:1'), store(2, 'Up'), store(3, 'Up', 'c:1')]
-    const handle = dashboardHttp({ ...echo, askPlacementDriver: async () => jsonAnswer(200, { stores }) })
-    const { text } = (await ask(handle, '/dashboard/api/data/keys?start=00'))!
+    const handle = dashboardHttp({ ...echo, requestPlacementDriver: async () => jsonResponse(200, { stores }) })
+    const { text } = (await get(handle, '/dashboard/api/data/keys?start=00'))!
     expect(JSON.parse(text)).toEqual({ storeId: 3, path: '/dashboard/api/data/keys?start=00' })
-    expect(await ask(handle, '/dashboard/api/data/other')).toBeUndefined()
+    expect(await get(handle, '/dashboard/api/data/other')).toBeUndefined()
   })
 
   it('expose no other store paths', async () => {
     const handle = dashboardHttp(echo)
     for (const path of ['stores/3/faults', 'stores/3/../../x', 'stores/x/locks', 'stores/3', 'stores', 'pd', '']) {
-      expect(await ask(handle, `/dashboard/api/${path}`), path).toBeUndefined()
+      expect(await get(handle, `/dashboard/api/${path}`), path).toBeUndefined()
     }
   })
 
   it('report that an upstream PD has no Key Visualizer', async () => {
-    const pages = dashboardHttp({ ...echo, askPlacementDriver: async () => textAnswer(404, '404 page not found\n') })
-    const answer = await ask(pages, '/dashboard/api/keyvisual/heatmaps')
-    expect(answer).toMatchObject({ status: 404, text: "Key Visualizer requires StrataKV's PD\n" })
+    const pages = dashboardHttp({
+      ...echo,
+      requestPlacementDriver: async () => textResponse(404, '404 page not found\n'),
+    })
+    const response = await get(pages, '/dashboard/api/keyvisual/heatmaps')
+    expect(response).toMatchObject({ status: 404, text: "Key Visualizer requires StrataKV's PD\n" })
   })
 
   it('report an unreachable target', async () => {
     const away = async () => {
       throw new Error('connect ECONNREFUSED')
     }
-    const handle = dashboardHttp({ askPlacementDriver: away, askStore: away })
-    expect(await ask(handle, '/dashboard/api/pd/stores')).toMatchObject({ status: 502, text: 'connect ECONNREFUSED\n' })
+    const handle = dashboardHttp({ requestPlacementDriver: away, requestStore: away })
+    expect(await get(handle, '/dashboard/api/pd/stores')).toMatchObject({ status: 502, text: 'connect ECONNREFUSED\n' })
   })
 })

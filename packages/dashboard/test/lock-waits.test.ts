@@ -19,14 +19,14 @@ describe('blockersOf', () => {
       wait('21', '20', 'x', 900),
     ]
     expect(blockersOf(waits)).toEqual([
-      { startTs: '10', behindCount: 3, maxWaitedMs: 70, keys: ['a', 'c'] },
-      { startTs: '20', behindCount: 1, maxWaitedMs: 900, keys: ['x'] },
+      { startTs: '10', blockedCount: 3, maxWaitedMs: 70, keys: ['a', 'c'] },
+      { startTs: '20', blockedCount: 1, maxWaitedMs: 900, keys: ['x'] },
     ])
   })
 
   it('terminates on a cycle and picks its oldest transaction', () => {
     const waits = [wait('9', '10', 'a'), wait('10', '9', 'b'), wait('11', '10', 'c')]
-    expect(blockersOf(waits).map(({ startTs, behindCount }) => [startTs, behindCount])).toEqual([['9', 3]])
+    expect(blockersOf(waits).map(({ startTs, blockedCount }) => [startTs, blockedCount])).toEqual([['9', 3]])
   })
 })
 

@@ -1,18 +1,18 @@
 import { encodeProfile, ProfileBuilder, type StackNode } from '@stratakv/profiler/stacks'
 import { describe, expect, it } from 'vitest'
-import { busyTimes, worstFirst } from '../pages/profiles/busy-times.ts'
-import { type FlameNode, flameLayout, foundShare, steppedTo } from '../pages/profiles/flame-layout.ts'
-import { analyseProfiles, profileFile } from '../pages/profiles/profile-analysis.ts'
+import { type FlameNode, flameLayout, matchedShare, steppedTo } from '../pages/profiles/flame-layout.ts'
+import { analyzeProfiles, profileFile } from '../pages/profiles/profile-analysis.ts'
+import { describeBox, formatChange } from '../pages/profiles/profile-format.ts'
 import {
-  chosenProfiles,
   comparedProfiles,
   croppedRange,
-  keptText,
+  encodeBaseline,
   profileView,
+  selectedProfiles,
   shownRange,
 } from '../pages/profiles/profile-view.ts'
-import { boxText, changeText } from '../pages/profiles/profile-words.ts'
 import type { StoredProfile } from '../pages/profiles/stored-profile.ts'
+import { utilizationBars, worstFirst } from '../pages/profiles/utilization-bars.ts'
 
 const minute = 60_000
 const hour = 60 * minute
@@ -29,28 +29,34 @@ const viewOf = (query: string) => {
 
 describe('the view in the URL', () => {
   it('ignores invalid values', () => {
-    const usual = viewOf('')
-    expect(usual).toMatchObject({ span: undefined, kind: 'cpu', than: 'none', time: undefined, storeId: undefined })
-    expect(viewOf('span=2h&kind=toString&than=store-x&from=5&to=4&node=one&kept=7')).toEqual(usual)
-    expect(viewOf('than=kept').than).toBe('none')
+    const fallback = viewOf('')
+    expect(fallback).toMatchObject({
+      span: undefined,
+      kind: 'cpu',
+      compareWith: 'none',
+      time: undefined,
+      storeId: undefined,
+    })
+    expect(viewOf('span=2h&kind=toString&compareWith=store-x&from=5&to=4&node=one&baseline=7')).toEqual(fallback)
+    expect(viewOf('compareWith=baseline').compareWith).toBe('none')
   })
 
   it('selects the last ten minutes, a time range, or the profile that covers an instant', () => {
-    const chosen = (query: string) => chosenProfiles(viewOf(query), now + 1)
-    expect(chosen('')).toEqual({ fromMs: now - 9 * minute, toMs: now + minute, storeId: undefined })
-    expect(chosen('from=5&to=9&node=3')).toEqual({ fromMs: 5, toMs: 9, storeId: 3 })
-    expect(chosen('from=5&to=5')).toMatchObject({ fromMs: 5, toMs: 6 })
+    const selected = (query: string) => selectedProfiles(viewOf(query), now + 1)
+    expect(selected('')).toEqual({ fromMs: now - 9 * minute, toMs: now + minute, storeId: undefined })
+    expect(selected('from=5&to=9&node=3')).toEqual({ fromMs: 5, toMs: 9, storeId: 3 })
+    expect(selected('from=5&to=5')).toMatchObject({ fromMs: 5, toMs: 6 })
   })
 
   it('determines the comparison target', () => {
-    const chosen = { fromMs: now, toMs: now + minute, storeId: 2 }
-    const compared = (query: string) => comparedProfiles(viewOf(query), chosen)
+    const selected = { fromMs: now, toMs: now + minute, storeId: 2 }
+    const compared = (query: string) => comparedProfiles(viewOf(query), selected)
     expect(compared('')).toBeUndefined()
-    expect(compared('than=day')).toEqual({ fromMs: now - 24 * hour, toMs: now - 24 * hour + minute, storeId: 2 })
-    expect(compared('than=before')).toEqual({ fromMs: now - minute, toMs: now, storeId: 2 })
-    expect(compared('than=others')).toEqual({ ...chosen, isWithout: true })
-    expect(compared('than=store-7')).toEqual({ ...chosen, storeId: 7 })
-    expect(compared(`than=kept&kept=${keptText(chosen)}`)).toEqual(chosen)
+    expect(compared('compareWith=day')).toEqual({ fromMs: now - 24 * hour, toMs: now - 24 * hour + minute, storeId: 2 })
+    expect(compared('compareWith=before')).toEqual({ fromMs: now - minute, toMs: now, storeId: 2 })
+    expect(compared('compareWith=others')).toEqual({ ...selected, isExcluded: true })
+    expect(compared('compareWith=store-7')).toEqual({ ...selected, storeId: 7 })
+    expect(compared(`compareWith=baseline&baseline=${encodeBaseline(selected)}`)).toEqual(selected)
   })
 
   it('keeps the selection on the chart, which does not shift for a nearby selection', () => {
@@ -79,8 +85,8 @@ describe('utilization bars', () => {
 
   it('show one profile each, or the busiest of several', () => {
     const entries = [entry(now, load(0.2)), entry(now + minute, load(0.9, 300))]
-    expect(busyTimes(entries, { fromMs: now, toMs: now + hour }).map(({ busy }) => busy)).toEqual([0.2, 0.9])
-    const [bar, ...others] = busyTimes(entries, { fromMs: now, toMs: now + 24 * hour })
+    expect(utilizationBars(entries, { fromMs: now, toMs: now + hour }).map(({ busy }) => busy)).toEqual([0.2, 0.9])
+    const [bar, ...others] = utilizationBars(entries, { fromMs: now, toMs: now + 24 * hour })
     expect([bar, others]).toEqual([
       { fromMs: now, toMs: now + 6 * minute, busy: 0.9, delayMs: 300, problem: undefined },
       [],
@@ -88,7 +94,7 @@ describe('utilization bars', () => {
   })
 
   it('are sorted by severity', () => {
-    const times = busyTimes(
+    const times = utilizationBars(
       [
         entry(now, load(1)),
         entry(now + minute, { state: 'skipped', reason: 'overload' }),
@@ -121,7 +127,7 @@ describe('an analysis', () => {
     const idle = await profileOf({ 'main;read': 1e9 })
     const busyForLonger = await profileOf({ 'main;read': 10e9 }, 20_000)
     const total = async (stores: Uint8Array[][]) =>
-      (await analyseProfiles({ kind: 'cpu', stores, before: undefined })).answer.root.total
+      (await analyzeProfiles({ kind: 'cpu', stores, before: undefined })).report.root.total
     expect(await total([[busy]])).toBe(0.5)
     expect(await total([[busyForLonger]])).toBe(0.5)
     expect(await total([[busy], [idle]])).toBeCloseTo(0.3)
@@ -129,18 +135,22 @@ describe('an analysis', () => {
 
   it('prunes invisible nodes but lists all functions', async () => {
     const file = await profileOf({ 'main;read': 1e9, 'main;dust': 1000 })
-    const { answer } = await analyseProfiles({ kind: 'cpu', stores: [[file]], before: undefined })
-    const [main] = answer.root.callees.values()
+    const { report: response } = await analyzeProfiles({ kind: 'cpu', stores: [[file]], before: undefined })
+    const [main] = response.root.callees.values()
     expect(Array.from(main!.callees.values(), ({ name }) => name)).toEqual(['read'])
-    expect(answer.functions.map(({ name }) => name)).toEqual(['read', 'dust', 'main'])
+    expect(response.functions.map(({ name }) => name)).toEqual(['read', 'dust', 'main'])
   })
 
   it('identifies new functions and can be exported', async () => {
     const slow = await profileOf({ 'main;read': 1e9, 'main;burn': 6e9 })
-    const usual = await profileOf({ 'main;read': 1e9 })
-    const { answer, merged } = await analyseProfiles({ kind: 'cpu', stores: [[slow]], before: [[usual], [usual]] })
-    expect(answer.functions[0]).toMatchObject({ name: 'burn', self: 0.6, selfBefore: 0, isSelfNoise: false })
-    expect(answer.functions[1]).toMatchObject({ isSelfNoise: true })
+    const fallback = await profileOf({ 'main;read': 1e9 })
+    const { report: response, merged } = await analyzeProfiles({
+      kind: 'cpu',
+      stores: [[slow]],
+      before: [[fallback], [fallback]],
+    })
+    expect(response.functions[0]).toMatchObject({ name: 'burn', self: 0.6, selfBefore: 0, isSelfNoise: false })
+    expect(response.functions[1]).toMatchObject({ isSelfNoise: true })
     const text = new TextDecoder().decode(await profileFile(merged, 'cpu', 'collapsed'))
     expect(text).toContain('main (a.js);burn (a.js) 6000000000\n')
     expect((await profileFile(merged, 'cpu', 'pprof')).subarray(0, 2)).toEqual(new Uint8Array([0x1f, 0x8b]))
@@ -194,24 +204,24 @@ describe('a flame graph', () => {
   })
 
   it('reports the share that matches a search, counting nested calls once', () => {
-    expect(foundShare(root, 'DEEP')).toBe(0.4)
-    expect(foundShare(root, '')).toBe(0)
+    expect(matchedShare(root, 'DEEP')).toBe(0.4)
+    expect(matchedShare(root, '')).toBe(0)
   })
 
   it('describes each box in text', () => {
-    expect(boxText('cpu', root.callees.get('large')!, root)).toBe(
+    expect(describeBox('cpu', root.callees.get('large')!, root)).toBe(
       'large: 80.0% of the profile, 800% of a core, self 400%',
     )
     const changed: FlameNode = { ...node('read', 0.5), totalBefore: 0.2, isNoise: false }
-    expect(boxText('cpu', changed, changed)).toBe(
+    expect(describeBox('cpu', changed, changed)).toBe(
       'read +30.0%: 100% of the profile, 50.0% of a core, 20.0% in the other profile',
     )
-    expect(boxText('cpu', { ...node('(anonymous)', 5), file: 'node:events' }, root)).toMatch(
+    expect(describeBox('cpu', { ...node('(anonymous)', 5), file: 'node:events' }, root)).toMatch(
       /^function in node:events: /,
     )
-    expect(boxText('cpu', { ...node('(anonymous)', 5), file: 'a/get.ts' }, root)).toMatch(
+    expect(describeBox('cpu', { ...node('(anonymous)', 5), file: 'a/get.ts' }, root)).toMatch(
       /^function in get.ts: a\/get.ts, /,
     )
-    expect(changeText('heap', -1024)).toBe('−1 KiB')
+    expect(formatChange('heap', -1024)).toBe('−1 KiB')
   })
 })

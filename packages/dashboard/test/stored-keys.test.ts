@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { keyPath, keysView, listPath } from '../pages/keys/keys-view.ts'
-import { shortText, valueText } from '../pages/keys/value-text.ts'
+import { formatPreview, formatValue } from '../pages/keys/value-format.ts'
 
 const view = (values: Record<string, string>) => keysView((name) => values[name])
 const queryOf = (values: Record<string, string>) => {
-  const asked = listPath(view(values))
-  return 'path' in asked ? Object.fromEntries(new URLSearchParams(asked.path.split('?')[1])) : asked
+  const request = listPath(view(values))
+  return 'path' in request ? Object.fromEntries(new URLSearchParams(request.path.split('?')[1])) : request
 }
 const stored = (text: string, byte_count = Buffer.byteLength(text)) => ({
   start: Buffer.from(text).toString('hex'),
@@ -29,23 +29,23 @@ describe('the list of keys', () => {
 
 describe('a value', () => {
   it('is shown as text with line breaks and escaped binary bytes', () => {
-    expect(valueText(stored('a\n\\x0a\0'), 'text')).toBe('a\n\\\\x0a\\x00')
+    expect(formatValue(stored('a\n\\x0a\0'), 'text')).toBe('a\n\\\\x0a\\x00')
   })
 
   it('is shown as indented JSON, or flagged as invalid', () => {
-    expect(valueText(stored('{"a":[1]}'), 'json')).toBe('{\n  "a": [\n    1\n  ]\n}')
-    expect(valueText(stored('{'), 'json')).toContain('no JSON')
-    expect(valueText(stored('{"a":1}', 99), 'json')).toContain('truncated')
+    expect(formatValue(stored('{"a":[1]}'), 'json')).toBe('{\n  "a": [\n    1\n  ]\n}')
+    expect(formatValue(stored('{'), 'json')).toContain('not valid JSON')
+    expect(formatValue(stored('{"a":1}', 99), 'json')).toContain('truncated')
   })
 
   it('is shown as a hex dump', () => {
-    expect(valueText(stored('0123456789abcdef!'), 'hex').split('\n')).toEqual([
+    expect(formatValue(stored('0123456789abcdef!'), 'hex').split('\n')).toEqual([
       '000000  30 31 32 33 34 35 36 37 38 39 61 62 63 64 65 66  0123456789abcdef',
       `000010  21${' '.repeat(45)}  !`,
     ])
   })
 
   it('is marked when truncated', () => {
-    expect(shortText(stored('abc', 9))).toBe('abc…')
+    expect(formatPreview(stored('abc', 9))).toBe('abc…')
   })
 })

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { configList } from '../pages/stores/config-list.ts'
-import { leftText, regionMove } from '../pages/stores/region-move.ts'
+import { formatRemaining, parseOperator } from '../pages/stores/operator.ts'
 import { topologyOf } from '../pages/stores/topology.ts'
 import type { StoreStatus } from '../src/cluster-status.ts'
 
@@ -14,9 +14,9 @@ it('stores are grouped by location label, with unlabeled stores alongside', () =
   ]
   expect(topologyOf([one!, two!, three!, four!], ['zone', 'host'])).toEqual({
     name: '',
-    places: [
-      { name: 'zone a', places: [{ name: 'host h2', places: [], stores: [two] }], stores: [three] },
-      { name: 'zone b', places: [{ name: 'host h1', places: [], stores: [one] }], stores: [] },
+    children: [
+      { name: 'zone a', children: [{ name: 'host h2', children: [], stores: [two] }], stores: [three] },
+      { name: 'zone b', children: [{ name: 'host h1', children: [], stores: [one] }], stores: [] },
     ],
     stores: [four],
   })
@@ -25,9 +25,9 @@ it('stores are grouped by location label, with unlabeled stores alongside', () =
 it("operators are parsed from PD's format", () => {
   const text =
     'balance-region {mv peer: store [1] to [4]} (kind:region, region:42(7, 3), createAt:2026-12-23 03:12:00, startAt:2026-12-23 03:12:01, currentStep:0)'
-  expect(regionMove(text)).toEqual({ reason: 'balance-region', change: 'mv peer: store [1] to [4]', regionId: 42 })
-  expect(regionMove('something else')).toBeUndefined()
-  expect([40, 59 * 60, 3 * 3600 + 300].map(leftText)).toEqual(['40 s', '59 min', '3 h 5 min'])
+  expect(parseOperator(text)).toEqual({ reason: 'balance-region', change: 'mv peer: store [1] to [4]', regionId: 42 })
+  expect(parseOperator('something else')).toBeUndefined()
+  expect([40, 59 * 60, 3 * 3600 + 300].map(formatRemaining)).toEqual(['40 s', '59 min', '3 h 5 min'])
 })
 
 it('a configuration is flattened into a searchable list', () => {

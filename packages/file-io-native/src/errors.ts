@@ -22,8 +22,8 @@ export class NativePanicError extends StrataError {
   readonly code = 'NATIVE_IO_PANIC'
   readonly path: string
   readonly operation: string
-  constructor(path: string, operation: string, words: string) {
-    super(`${operation} of ${path} panicked: ${words}`)
+  constructor(path: string, operation: string, panicMessage: string) {
+    super(`${operation} of ${path} panicked: ${panicMessage}`)
     this.path = path
     this.operation = operation
   }

@@ -10,7 +10,8 @@ export interface NativeDisk {
   readonly hasRing: boolean
   readonly ringRefusal: string | null
   readonly hasDirect: boolean
-  readonly maxPendingCount: number
+  /** Maximum number of calls in flight. The name must match `pending_count_max` in binding.rs. */
+  readonly pendingCountMax: number
   keepAlive(alive: boolean): void
   open(slot: number, path: string, mode: number): void
   isDirect(file: number): boolean
@@ -44,7 +45,7 @@ export interface NativeBinding {
 export const interfaceVersion = 1
 
 /** The loaded binary, or the reason why it is unavailable. */
-export type FoundBinding = { readonly binding: NativeBinding } | { readonly absence: string }
+export type FoundBinding = { readonly binding: NativeBinding } | { readonly unavailableReason: string }
 
 /**
  * Loads the binary: the one that `npm run build:native` has built in this package's directory, or else the one in the package for this
@@ -62,7 +63,7 @@ export function findBinding(packageDirectory = installedDirectory()): FoundBindi
   } catch (error) {
     const isMissing = error instanceof Error && 'code' in error && error.code === 'MODULE_NOT_FOUND'
     return {
-      absence: isMissing
+      unavailableReason: isMissing
         ? `there is no binary for ${target}; in the repository, npm run build:native builds one`
         : `the binary for ${target} cannot be loaded: ${error instanceof Error ? error.message : String(error)}`,
     }
@@ -85,7 +86,7 @@ function installedDirectory(): URL {
 export function acceptBinding(binding: NativeBinding, target: string): FoundBinding {
   if (binding.INTERFACE_VERSION === interfaceVersion) return { binding }
   return {
-    absence: `the binary for ${target} has a different interface version; in the repository, npm run build:native rebuilds it`,
+    unavailableReason: `the binary for ${target} has a different interface version; in the repository, npm run build:native rebuilds it`,
   }
 }
 

@@ -4,7 +4,7 @@ import type { NativeBinding, NativeDisk, NativeDiskOptions } from './native-bind
 
 interface PendingCall {
   readonly path: string
-  resolve(answer: number): void
+  resolve(result: number): void
   reject(error: Error): void
 }
 
@@ -19,7 +19,7 @@ export class NativeCalls {
   readonly #pending: (PendingCall | undefined)[] = []
   readonly #freeSlots: number[] = []
   readonly #outcomes = new Float64Array(maxDrainCount * outcomeNumbers)
-  #runningCount = 0
+  #inFlightCount = 0
   #whenIdle: (() => void) | undefined
   #stopping: Promise<void> | undefined
 
@@ -39,12 +39,12 @@ export class NativeCalls {
     return new Promise((resolve, reject) => {
       if (this.#stopping !== undefined) throw new ClosedError('native file system')
       // Reject rather than queue: a caller with thousands of calls in flight has a bug, which queueing would hide.
-      if (this.#runningCount >= this.disk.maxPendingCount) throw new FileIoError(path, operation, 'EAGAIN')
+      if (this.#inFlightCount >= this.disk.pendingCountMax) throw new FileIoError(path, operation, 'EAGAIN')
       const slot = this.#freeSlots.pop() ?? this.#pending.length
       // Called before the slot is recorded: if it throws, no call has been started, and the caller gets the error.
       begin(slot)
       this.#pending[slot] = { path, resolve, reject }
-      if (this.#runningCount++ === 0) this.disk.keepAlive(true)
+      if (this.#inFlightCount++ === 0) this.disk.keepAlive(true)
     })
   }
 
@@ -55,7 +55,7 @@ export class NativeCalls {
   }
 
   async #stop(): Promise<void> {
-    if (this.#runningCount > 0) {
+    if (this.#inFlightCount > 0) {
       await new Promise<void>((resolve) => {
         this.#whenIdle = resolve
       })
@@ -70,7 +70,7 @@ export class NativeCalls {
       count = this.disk.drain(this.#outcomes)
       for (let index = 0; index < count; index++) this.#settle(index * outcomeNumbers)
     } while (count === maxDrainCount)
-    if (this.#runningCount > 0) return
+    if (this.#inFlightCount > 0) return
     this.disk.keepAlive(false)
     this.#whenIdle?.()
   }
@@ -80,7 +80,7 @@ export class NativeCalls {
     const call = this.#pending[slot]!
     this.#pending[slot] = undefined
     this.#freeSlots.push(slot)
-    this.#runningCount--
+    this.#inFlightCount--
     if (this.#outcomes[at + 1] === 0) call.resolve(this.#outcomes[at + 2]!)
     else call.reject(this.#failure(slot, call.path))
   }

@@ -69,7 +69,8 @@ const fileCheck = is.implementing('File', 'sizeBytes', 'readAt')
 export function openNativeFileSystem(options: NativeFileSystemOptions = {}): NativeFileSystem {
   checkArgument('options', options, nativeFileSystemOptionsCheck)
   const found = findBinding()
-  if ('absence' in found) throw new NativeUnavailableError(options.backend ?? 'native', found.absence)
+  if ('unavailableReason' in found)
+    throw new NativeUnavailableError(options.backend ?? 'native', found.unavailableReason)
   return new RustFileSystem(found.binding, options)
 }
 
@@ -97,13 +98,16 @@ class RustFileSystem implements NativeFileSystem {
   readonly supports: FileSystemSupports = { link: true, allocate: process.platform === 'linux' }
   readonly backend: NativeBackend
   readonly fallback: string | undefined
-  readonly #names = createNodeFileSystem()
+  readonly #nodeFileSystem = createNodeFileSystem()
   readonly #calls: NativeCalls
-  readonly #numbers = new WeakMap<File, number>()
+  readonly #fileIds = new WeakMap<File, number>()
 
   constructor(binding: NativeBinding, options: NativeFileSystemOptions) {
     const { backend = 'native', threadCount = 4, ringEntryCount = 256 } = options
-    assert(Number.isInteger(threadCount) && threadCount >= 1 && threadCount <= 1024, 'threadCount must be from 1 to 1024')
+    assert(
+      Number.isInteger(threadCount) && threadCount >= 1 && threadCount <= 1024,
+      'threadCount must be from 1 to 1024',
+    )
     assert(Number.isInteger(ringEntryCount) && ringEntryCount >= 1, 'ringEntryCount must be a positive integer')
     this.#calls = new NativeCalls(binding, {
       threadCount,
@@ -125,13 +129,13 @@ class RustFileSystem implements NativeFileSystem {
     checkArgument('mode', mode, openModeCheck)
     const number = await this.#calls.run(path, 'open', (slot) => this.#calls.disk.open(slot, path, modes[mode]))
     const file = new NativeFile(path, this.#calls, number, mode !== 'read')
-    this.#numbers.set(file, number)
+    this.#fileIds.set(file, number)
     return file
   }
 
   isDirect(file: File): boolean {
     checkArgument('file', file, fileCheck)
-    const number = this.#numbers.get(file)
+    const number = this.#fileIds.get(file)
     assert(number !== undefined, 'the file must have been opened by this file system')
     return this.#calls.disk.isDirect(number)
   }
@@ -141,15 +145,15 @@ class RustFileSystem implements NativeFileSystem {
     await this.#calls.run(path, 'syncDirectory', (slot) => this.#calls.disk.syncDirectory(slot, path))
   }
 
-  createDirectory = (path: string): Promise<void> => this.#names.createDirectory(path)
-  list = (path: string): Promise<DirectoryEntry[]> => this.#names.list(path)
-  stat = (path: string): Promise<FileStatus | undefined> => this.#names.stat(path)
-  rename = (from: string, to: string): Promise<void> => this.#names.rename(from, to)
-  link = (existing: string, path: string): Promise<void> => this.#names.link(existing, path)
-  remove = (path: string): Promise<void> => this.#names.remove(path)
-  removeDirectory = (path: string): Promise<void> => this.#names.removeDirectory(path)
-  lock = (path: string): Promise<FileLock> => this.#names.lock(path)
-  diskSpace = (path: string): Promise<DiskSpace> => this.#names.diskSpace(path)
+  createDirectory = (path: string): Promise<void> => this.#nodeFileSystem.createDirectory(path)
+  list = (path: string): Promise<DirectoryEntry[]> => this.#nodeFileSystem.list(path)
+  stat = (path: string): Promise<FileStatus | undefined> => this.#nodeFileSystem.stat(path)
+  rename = (from: string, to: string): Promise<void> => this.#nodeFileSystem.rename(from, to)
+  link = (existing: string, path: string): Promise<void> => this.#nodeFileSystem.link(existing, path)
+  remove = (path: string): Promise<void> => this.#nodeFileSystem.remove(path)
+  removeDirectory = (path: string): Promise<void> => this.#nodeFileSystem.removeDirectory(path)
+  lock = (path: string): Promise<FileLock> => this.#nodeFileSystem.lock(path)
+  diskSpace = (path: string): Promise<DiskSpace> => this.#nodeFileSystem.diskSpace(path)
 
   close(): Promise<void> {
     return this.#calls.stop()

@@ -13,7 +13,7 @@ export class NativeFile implements File {
   /** The file's id in Rust. */
   readonly #number: number
   readonly #writable: boolean
-  #runningCount = 0
+  #inFlightCount = 0
   #closing: Promise<void> | undefined
   #whenIdle: (() => void) | undefined
 
@@ -71,7 +71,7 @@ export class NativeFile implements File {
   }
 
   async #close(): Promise<void> {
-    if (this.#runningCount > 0) {
+    if (this.#inFlightCount > 0) {
       await new Promise<void>((resolve) => {
         this.#whenIdle = resolve
       })
@@ -90,12 +90,12 @@ export class NativeFile implements File {
   /** Runs a call: rejects it after `close`, and counts it so that `close` can wait for it. */
   async #run(operation: string, begin: (disk: NativeCalls['disk'], slot: number) => void): Promise<number> {
     if (this.#closing !== undefined) throw new ClosedError(`file ${this.path}`)
-    this.#runningCount++
+    this.#inFlightCount++
     try {
       return await this.#calls.run(this.path, operation, (slot) => begin(this.#calls.disk, slot))
     } finally {
-      this.#runningCount--
-      if (this.#runningCount === 0) this.#whenIdle?.()
+      this.#inFlightCount--
+      if (this.#inFlightCount === 0) this.#whenIdle?.()
     }
   }
 }

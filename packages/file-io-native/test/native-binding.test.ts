@@ -11,8 +11,8 @@ const readJson = async (path: string) => JSON.parse(await readFile(path, 'utf8')
 
 it('is unavailable, with the build command in the reason, if it was neither built nor installed', () => {
   const found = findBinding(new URL('file:///nowhere/'))
-  expect(found).toEqual({ absence: expect.stringMatching(/no binary for .*npm run build:native/) })
-  const error = new NativeUnavailableError('native', 'absence' in found ? found.absence : '')
+  expect(found).toEqual({ unavailableReason: expect.stringMatching(/no binary for .*npm run build:native/) })
+  const error = new NativeUnavailableError('native', 'unavailableReason' in found ? found.unavailableReason : '')
   expect(error).toMatchObject({ code: 'NATIVE_IO_UNAVAILABLE', backend: 'native' })
 })
 
@@ -21,7 +21,7 @@ it('is unavailable, with the loader error, if the binary is broken', async () =>
   try {
     await writeFile(join(directory, `stratakv-file-io.${platformTarget()}.node`), 'no binary')
     expect(findBinding(pathToFileURL(`${directory}/`))).toEqual({
-      absence: expect.stringMatching(/cannot be loaded: ./),
+      unavailableReason: expect.stringMatching(/cannot be loaded: ./),
     })
   } finally {
     await rm(directory, { recursive: true })
@@ -30,7 +30,9 @@ it('is unavailable, with the loader error, if the binary is broken', async () =>
 
 it('is unavailable, with the rebuild command, if the interface version differs', async () => {
   const stale = { INTERFACE_VERSION: interfaceVersion + 1 } as unknown as Parameters<typeof acceptBinding>[0]
-  expect(acceptBinding(stale, 'linux-x64-gnu')).toEqual({ absence: expect.stringMatching(/npm run build:native/) })
+  expect(acceptBinding(stale, 'linux-x64-gnu')).toEqual({
+    unavailableReason: expect.stringMatching(/npm run build:native/),
+  })
   // Both versions must be equal. Otherwise the binary is rejected, and all tests that need it are skipped.
   const rust = await readFile(join(packageDirectory, 'native', 'src', 'binding.rs'), 'utf8')
   expect(rust).toContain(`INTERFACE_VERSION: u32 = ${interfaceVersion};`)

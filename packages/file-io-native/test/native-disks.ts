@@ -11,9 +11,9 @@ import {
 import { describe } from 'vitest'
 
 /** Why there is no binary to test, or undefined if there is one. */
-export const absence = reasonOfAbsence()
+const unavailableReason = findUnavailableReason()
 
-function reasonOfAbsence(): string | undefined {
+function findUnavailableReason(): string | undefined {
   try {
     void openNativeFileSystem().close()
     return undefined
@@ -25,8 +25,8 @@ function reasonOfAbsence(): string | undefined {
 
 /** Like `describe`, for tests that need the binary. Without it they are skipped, and their name says why. */
 export function describeNative(name: string, body: () => void): void {
-  if (absence === undefined) describe(name, body)
-  else describe.skip(`${name} (skipped: ${absence})`, body)
+  if (unavailableReason === undefined) describe(name, body)
+  else describe.skip(`${name} (skipped: ${unavailableReason})`, body)
 }
 
 interface Configuration {
@@ -46,7 +46,9 @@ const allConfigurations: readonly Configuration[] = [
 ]
 
 /** The configurations that work on this system. Without a binary these are all, so that their tests are listed as skipped. */
-export const configurations = allConfigurations.filter(({ options }) => absence !== undefined || findAndClose(options))
+export const configurations = allConfigurations.filter(
+  ({ options }) => unavailableReason !== undefined || findAndClose(options),
+)
 
 function findAndClose(options: NativeFileSystemOptions): boolean {
   const found = findNativeFileSystem(options)

@@ -40,14 +40,14 @@ function threadNames(): string[] {
 const ourThreads = () => threadNames().filter((name) => name === 'stratakv-io' || name === 'stratakv-uring')
 
 describeNative('a panic', () => {
-  function callsOfTheirOwn(): NativeCalls {
+  function createNativeCalls(): NativeCalls {
     const found = findBinding()
-    if ('absence' in found) throw new Error(found.absence)
+    if ('unavailableReason' in found) throw new Error(found.unavailableReason)
     return new NativeCalls(found.binding, { threadCount: 1, direct: false })
   }
 
   it('on a thread fails only that call with a typed error, and the thread survives', async () => {
-    const calls = callsOfTheirOwn()
+    const calls = createNativeCalls()
     for (let round = 0; round < 3; round++) {
       const error = await calls.run('/a', 'write', (slot) => calls.disk.provokePanic(slot)).catch((caught) => caught)
       expect(error).toBeInstanceOf(NativePanicError)
@@ -58,7 +58,7 @@ describeNative('a panic', () => {
   })
 
   it('in a call throws, and uses no slot', async () => {
-    const calls = callsOfTheirOwn()
+    const calls = createNativeCalls()
     const call = calls.run('/a', 'write', () => calls.disk.provokePanic())
     await expect(call).rejects.toThrow(/provoked in a call/)
     await calls.run('/', 'syncDirectory', (slot) => calls.disk.syncDirectory(slot, '/'))
@@ -66,7 +66,7 @@ describeNative('a panic', () => {
   })
 
   it('is not caused by an invalid argument, which throws an ordinary error', async () => {
-    const calls = callsOfTheirOwn()
+    const calls = createNativeCalls()
     const wrong: ((slot: number) => void)[] = [
       (slot) => calls.disk.size(slot, 4711),
       (slot) => calls.disk.open(slot, '/a', 9),
@@ -176,9 +176,9 @@ describeNative('a native file system', () => {
     const file = await fs.open(`${root}/a`, 'create')
     const calls = Array.from({ length: 16_400 }, () => file.sizeBytes())
     const outcomes = await Promise.allSettled(calls)
-    const refused = outcomes.filter((outcome) => outcome.status === 'rejected')
-    expect(refused.length).toBe(16)
-    for (const { reason } of refused) {
+    const rejected = outcomes.filter((outcome) => outcome.status === 'rejected')
+    expect(rejected.length).toBe(16)
+    for (const { reason } of rejected) {
       expect(reason).toBeInstanceOf(FileIoError)
       expect(reason).toMatchObject({ errno: 'EAGAIN', operation: 'stat' })
     }

@@ -6,29 +6,29 @@ import { expect, it } from 'vitest'
 import { configurations, describeNative, nativeDisk } from './native-disks.ts'
 
 /** Offsets and lengths, many of them at a block boundary or within two bytes of it. */
-const edge = fc.oneof(
+const boundary = fc.oneof(
   fc.nat(20_000),
   fc
     .tuple(fc.constantFrom(512, 4_096, 8_192, 12_288), fc.integer({ min: -2, max: 2 }))
-    .map(([border, beside]) => border + beside),
+    .map(([blockStart, delta]) => blockStart + delta),
 )
 const step = fc.oneof(
   {
     weight: 6,
     arbitrary: fc.record({
       type: fc.constant('write' as const),
-      offset: edge,
-      lengths: fc.array(edge, { maxLength: 4 }),
+      offset: boundary,
+      lengths: fc.array(boundary, { maxLength: 4 }),
       sync: fc.constantFrom(undefined, 'data' as const, 'all' as const),
     }),
   },
   {
     weight: 2,
-    arbitrary: fc.record({ type: fc.constant('append' as const), lengths: fc.array(edge, { maxLength: 3 }) }),
+    arbitrary: fc.record({ type: fc.constant('append' as const), lengths: fc.array(boundary, { maxLength: 3 }) }),
   },
-  { weight: 3, arbitrary: fc.record({ type: fc.constant('read' as const), offset: edge, length: edge }) },
-  { weight: 1, arbitrary: fc.record({ type: fc.constant('truncate' as const), size: edge }) },
-  { weight: 1, arbitrary: fc.record({ type: fc.constant('allocate' as const), offset: edge, length: edge }) },
+  { weight: 3, arbitrary: fc.record({ type: fc.constant('read' as const), offset: boundary, length: boundary }) },
+  { weight: 1, arbitrary: fc.record({ type: fc.constant('truncate' as const), size: boundary }) },
+  { weight: 1, arbitrary: fc.record({ type: fc.constant('allocate' as const), offset: boundary, length: boundary }) },
 )
 
 for (const { name, options } of configurations) {

@@ -10,7 +10,7 @@ import { configurations, describeNative } from './native-disks.ts'
 
 const loader = new URL('../../../test/run-typescript.mjs', import.meta.url).href
 const node = [process.execPath, '--conditions=stratakv-source', '--import', loader]
-const program = (name: string) => fileURLToPath(new URL(`./child/${name}.ts`, import.meta.url))
+const childScript = (name: string) => fileURLToPath(new URL(`./child/${name}.ts`, import.meta.url))
 const backends = [...new Set(configurations.map(({ options }) => options.backend!))]
 
 let directory: string
@@ -27,21 +27,27 @@ async function run(command: readonly string[]): Promise<string> {
 describeNative('a process', () => {
   for (const backend of backends) {
     it(`exits even if a ${backend} file system is left open`, async () => {
-      const said = await run([...node, program('synced-writer'), backend, join(directory, 'a'), '3'])
-      expect(said).toMatch(/acknowledged 2\n$/)
+      const output = await run([...node, childScript('synced-writer'), backend, join(directory, 'a'), '3'])
+      expect(output).toMatch(/acknowledged 2\n$/)
     })
 
     it(`survives worker termination and process exit with ${backend} writes in flight`, async () => {
-      expect(await run([...node, program('writing-worker'), backend, directory, 'worker'])).toBe('two workers ended\n')
-      expect(await run([...node, program('writing-worker'), backend, directory, 'process'])).toBe('')
+      expect(await run([...node, childScript('writing-worker'), backend, directory, 'worker'])).toBe(
+        'two workers ended\n',
+      )
+      expect(await run([...node, childScript('writing-worker'), backend, directory, 'process'])).toBe('')
     })
   }
 })
 
 const strace = spawnSync('strace', ['-f', '-o', '/dev/null', 'true'])
-const whyNot =
-  strace.error !== undefined ? 'strace is not installed' : strace.status !== 0 ? 'strace is not permitted here' : undefined
-const skipped = whyNot === undefined ? '' : ` (skipped: ${whyNot})`
+const skipReason =
+  strace.error !== undefined
+    ? 'strace is not installed'
+    : strace.status !== 0
+      ? 'strace is not permitted here'
+      : undefined
+const skipped = skipReason === undefined ? '' : ` (skipped: ${skipReason})`
 
 describeNative('checked with strace', () => {
   /** The process's system calls for its file, and the lines that it printed, in the order in which they ended. */
@@ -49,11 +55,11 @@ describeNative('checked with strace', () => {
     const output = join(directory, 'trace')
     const calls = 'trace=pwritev,pwrite64,fdatasync,fsync,io_uring_enter,write'
     const tracer = ['strace', '-f', '-qq', '-o', output, '-e', calls, '-s', '40']
-    await run([...tracer, ...node, program('synced-writer'), backend, join(directory, 'a'), '6'])
+    await run([...tracer, ...node, childScript('synced-writer'), backend, join(directory, 'a'), '6'])
     const lines = (await readFile(output, 'utf8')).split('\n').map((line) => line.replace(/^\d+\s+/, ''))
     const ends = lines.flatMap((line) => {
-      const said = /"(acknowledged \d+|backend [\w-]+)/.exec(line)
-      if (said !== null) return [said[1]!]
+      const output = /"(acknowledged \d+|backend [\w-]+)/.exec(line)
+      if (output !== null) return [output[1]!]
       // strace splits a call in two lines if another call comes between. The call ends with the second line, `<... resumed>`.
       const done = /^(?:<\.\.\. )?(pwritev|pwrite64|fdatasync|fsync|io_uring_enter)\b.*= (\d+)/.exec(line)
       return done === null ? [] : [`${done[1]} ${done[2]}`]
@@ -62,9 +68,9 @@ describeNative('checked with strace', () => {
   }
 
   for (const backend of ['native', 'native-direct'].filter((each) => backends.includes(each as never))) {
-    it.skipIf(whyNot)(`${backend} has written, then synced, before a write resolves${skipped}`, async () => {
-      const [said, ...ends] = await trace(backend)
-      expect(said).toBe(`backend ${backend}`)
+    it.skipIf(skipReason)(`${backend} has written, then synced, before a write resolves${skipped}`, async () => {
+      const [output, ...ends] = await trace(backend)
+      expect(output).toBe(`backend ${backend}`)
       for (let record = 0; record < 6; record++) {
         const sync = record % 2 === 0 ? 'fdatasync 0' : 'fsync 0'
         const upto = ends.indexOf(`acknowledged ${record}`)
@@ -76,10 +82,10 @@ describeNative('checked with strace', () => {
     })
   }
 
-  it.skipIf(whyNot)(`native-uring submits write and sync together${skipped}`, async () => {
-    const [said, ...ends] = await trace('native-uring')
+  it.skipIf(skipReason)(`native-uring submits write and sync together${skipped}`, async () => {
+    const [output, ...ends] = await trace('native-uring')
     // Without io_uring the threads do the work, which is tested above.
-    if (said !== 'backend native-uring') return
+    if (output !== 'backend native-uring') return
     for (let record = 0; record < 6; record++) {
       const upto = ends.indexOf(`acknowledged ${record}`)
       const steps = ends.splice(0, upto + 1).slice(0, -1)

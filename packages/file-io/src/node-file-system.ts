@@ -43,7 +43,7 @@ class NodeFileSystem implements FileSystem {
   async open(path: string, mode: OpenMode): Promise<File> {
     checkArgument('path', path, is.string)
     checkArgument('mode', mode, openModeCheck)
-    return typed(path, 'open', async () => {
+    return withTypedErrors(path, 'open', async () => {
       const handle = await open(path, openFlags[mode])
       // Linux can open a directory for reading; only a read would fail.
       if (mode === 'read' && (await handle.stat()).isDirectory()) {
@@ -56,12 +56,12 @@ class NodeFileSystem implements FileSystem {
 
   async createDirectory(path: string): Promise<void> {
     checkArgument('path', path, is.string)
-    await typed(path, 'createDirectory', () => makeDirectories(path))
+    await withTypedErrors(path, 'createDirectory', () => makeDirectories(path))
   }
 
   async list(path: string): Promise<DirectoryEntry[]> {
     checkArgument('path', path, is.string)
-    return typed(path, 'list', async () => {
+    return withTypedErrors(path, 'list', async () => {
       const found = await readdir(path, { withFileTypes: true })
       const entries = await Promise.all(found.map((entry) => describe(path, entry)))
       // Sorted by the bytes in UTF-8, because JavaScript's own order differs for characters above U+FFFF.
@@ -71,7 +71,7 @@ class NodeFileSystem implements FileSystem {
 
   async stat(path: string): Promise<FileStatus | undefined> {
     checkArgument('path', path, is.string)
-    return typed(path, 'stat', async () => {
+    return withTypedErrors(path, 'stat', async () => {
       try {
         const found = await stat(path)
         return found.isDirectory() ? { kind: 'directory', sizeBytes: 0 } : { kind: 'file', sizeBytes: found.size }
@@ -86,20 +86,22 @@ class NodeFileSystem implements FileSystem {
   async rename(from: string, to: string): Promise<void> {
     checkArgument('from', from, is.string)
     checkArgument('to', to, is.string)
-    return typed(from, 'rename', () => this.#blaming('rename', from, to, () => rename(from, to)))
+    return withTypedErrors(from, 'rename', () => this.#withErrorPath('rename', from, to, () => rename(from, to)))
   }
 
   async link(existing: string, path: string): Promise<void> {
     checkArgument('existing', existing, is.string)
     checkArgument('path', path, is.string)
-    return typed(existing, 'link', () => this.#blaming('link', existing, path, () => link(existing, path)))
+    return withTypedErrors(existing, 'link', () =>
+      this.#withErrorPath('link', existing, path, () => link(existing, path)),
+    )
   }
 
   /**
    * Runs a call with two paths. On failure, determines which path the error refers to, because the OS does not report
    * it.
    */
-  async #blaming(operation: string, existing: string, path: string, body: () => Promise<void>): Promise<void> {
+  async #withErrorPath(operation: string, existing: string, path: string, body: () => Promise<void>): Promise<void> {
     try {
       await body()
     } catch (error) {
@@ -112,12 +114,12 @@ class NodeFileSystem implements FileSystem {
 
   async remove(path: string): Promise<void> {
     checkArgument('path', path, is.string)
-    return typed(path, 'remove', () => unlink(path))
+    return withTypedErrors(path, 'remove', () => unlink(path))
   }
 
   async removeDirectory(path: string): Promise<void> {
     checkArgument('path', path, is.string)
-    return typed(path, 'removeDirectory', async () => {
+    return withTypedErrors(path, 'removeDirectory', async () => {
       const found = await this.stat(path)
       if (found === undefined) return
       if (found.kind === 'file') throw new FileIoError(path, 'removeDirectory', 'ENOTDIR')
@@ -127,7 +129,7 @@ class NodeFileSystem implements FileSystem {
 
   async syncDirectory(path: string): Promise<void> {
     checkArgument('path', path, is.string)
-    return typed(path, 'syncDirectory', async () => {
+    return withTypedErrors(path, 'syncDirectory', async () => {
       // Windows has no such call. NTFS journals directory changes.
       if (process.platform === 'win32') return
       const handle = await open(path, constants.O_RDONLY | constants.O_DIRECTORY)
@@ -141,12 +143,12 @@ class NodeFileSystem implements FileSystem {
 
   async lock(path: string): Promise<FileLock> {
     checkArgument('path', path, is.string)
-    return typed(path, 'lock', () => lockFile(path))
+    return withTypedErrors(path, 'lock', () => lockFile(path))
   }
 
   async diskSpace(path: string): Promise<DiskSpace> {
     checkArgument('path', path, is.string)
-    return typed(path, 'diskSpace', async () => {
+    return withTypedErrors(path, 'diskSpace', async () => {
       const found = await statfs(path)
       // `bavail` and not `bfree`, which includes blocks that only root may use.
       return { capacityBytes: found.blocks * found.bsize, availableBytes: found.bavail * found.bsize }
@@ -154,7 +156,7 @@ class NodeFileSystem implements FileSystem {
   }
 }
 
-async function typed<T>(path: string, operation: string, body: () => Promise<T>): Promise<T> {
+async function withTypedErrors<T>(path: string, operation: string, body: () => Promise<T>): Promise<T> {
   try {
     return await body()
   } catch (error) {

@@ -1,7 +1,7 @@
 import type { FileHandle } from 'node:fs/promises'
 import { ClosedError, checkArgument, checkBytes, type File, FileIoError, is } from '@stratakv/core'
 import { typedError } from './errno.ts'
-import { SizeGate } from './size-gate.ts'
+import { ResizeLock } from './resize-lock.ts'
 import { type FileWrites, systemWrites, writeFully } from './write-fully.ts'
 
 /** Maximum bytes in one read. Node allows less than 2^31, and Linux transfers at most 2^31 - 4096. */
@@ -15,13 +15,13 @@ export class NodeFile implements File {
   readonly #handle: FileHandle
   readonly #writable: boolean
   readonly #writes: FileWrites
-  readonly #gate = new SizeGate()
+  readonly #resizeLock = new ResizeLock()
   /** See {@link FileWrites.openDurable}. */
   #durable: Promise<FileHandle | undefined> | undefined
   /** Changes of the file that did not sync themselves, and how many of them a later sync has made durable. */
   #changeCount = 1
   #syncedCount = 0
-  #runningCount = 0
+  #inFlightCount = 0
   #closing: Promise<void> | undefined
   #whenIdle: (() => void) | undefined
 
@@ -60,7 +60,7 @@ export class NodeFile implements File {
       this.#assertWritable('write')
       // One call that writes and syncs is faster than two. It syncs only its own bytes, so nothing else may be unsynced.
       const durable = sync === 'data' && this.#syncedCount === this.#changeCount ? await this.#openDurable() : undefined
-      await this.#gate.write(() => this.#write(durable ?? this.#handle, chunks, offset))
+      await this.#resizeLock.write(() => this.#write(durable ?? this.#handle, chunks, offset))
       if (durable !== undefined) return
       this.#changeCount++
       if (sync === undefined) return
@@ -79,7 +79,7 @@ export class NodeFile implements File {
     return this.#run('append', () => {
       this.#assertWritable('append')
       // The size is read each time, because another handle may have changed it. A caller that knows it can save this fstat with `writeAt`.
-      return this.#gate.write(async () => {
+      return this.#resizeLock.write(async () => {
         const end = await this.#size()
         await this.#write(this.#handle, chunks, end)
         this.#changeCount++
@@ -94,7 +94,7 @@ export class NodeFile implements File {
     return this.#run('allocate', () => {
       checkArgument('offset + lengthBytes', offset + lengthBytes, is.unsigned)
       this.#assertWritable('allocate')
-      return this.#gate.resize(async () => {
+      return this.#resizeLock.resize(async () => {
         if ((await this.#size()) < offset + lengthBytes) await this.#resize(offset + lengthBytes)
       })
     })
@@ -104,7 +104,7 @@ export class NodeFile implements File {
     checkArgument('sizeBytes', sizeBytes, is.unsigned)
     return this.#run('truncate', () => {
       this.#assertWritable('truncate')
-      return this.#gate.resize(() => this.#resize(sizeBytes))
+      return this.#resizeLock.resize(() => this.#resize(sizeBytes))
     })
   }
 
@@ -119,7 +119,7 @@ export class NodeFile implements File {
   }
 
   async #close(): Promise<void> {
-    if (this.#runningCount > 0) {
+    if (this.#inFlightCount > 0) {
       await new Promise<void>((resolve) => {
         this.#whenIdle = resolve
       })
@@ -135,14 +135,14 @@ export class NodeFile implements File {
   /** Runs a call: rejects it after `close`, counts it so that `close` can wait for it, and converts its errors. */
   async #run<T>(operation: string, body: () => Promise<T>): Promise<T> {
     if (this.#closing !== undefined) throw new ClosedError(`file ${this.path}`)
-    this.#runningCount++
+    this.#inFlightCount++
     try {
       return await body()
     } catch (error) {
       throw typedError(error, this.path, operation)
     } finally {
-      this.#runningCount--
-      if (this.#runningCount === 0) this.#whenIdle?.()
+      this.#inFlightCount--
+      if (this.#inFlightCount === 0) this.#whenIdle?.()
     }
   }
 

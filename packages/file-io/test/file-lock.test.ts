@@ -46,9 +46,9 @@ describe('the lock between processes', () => {
     const child = startHolder(path, 'stay')
     await untilLocked(child)
 
-    const refusal = await fs.lock(path).catch((error: unknown) => error)
-    expect(refusal).toBeInstanceOf(FileLockedError)
-    expect((refusal as FileLockedError).holder).toBe(`process ${child.pid}`)
+    const failure = await fs.lock(path).catch((error: unknown) => error)
+    expect(failure).toBeInstanceOf(FileLockedError)
+    expect((failure as FileLockedError).holder).toBe(`process ${child.pid}`)
 
     const gone = once(child, 'exit')
     child.kill('SIGKILL')

@@ -46,7 +46,7 @@ describe('errors', () => {
   })
 })
 
-it.runIf(process.platform === 'a directory that cannot be created fails immediately')('a folder that the system refuses to make is an error, at once', async () => {
+it.runIf(process.platform === 'linux')('a directory that cannot be created fails immediately', async () => {
   const made = createNodeFileSystem().createDirectory('/proc/stratakv/data')
   await expect(made).rejects.toBeInstanceOf(FileNotFoundError)
 })
@@ -55,14 +55,14 @@ describe('list', () => {
   it('reports a symlink as its target, and any other non-directory as a file', async () => {
     const fs = createNodeFileSystem()
     await fs.createDirectory(join(directory, 'real'))
-    await symlink(join(directory, 'real'), join(directory, 'to-folder'))
+    await symlink(join(directory, 'real'), join(directory, 'to-directory'))
     await symlink(join(directory, 'nowhere'), join(directory, 'to-nothing'))
     const server = createServer()
     await new Promise<void>((resolve) => server.listen(join(directory, 'socket'), resolve))
     expect(await fs.list(directory)).toEqual([
       { name: 'real', kind: 'directory' },
       { name: 'socket', kind: 'file' },
-      { name: 'to-folder', kind: 'directory' },
+      { name: 'to-directory', kind: 'directory' },
       { name: 'to-nothing', kind: 'file' },
     ])
     await new Promise((resolve) => server.close(resolve))
@@ -81,7 +81,7 @@ describe('instrumented call counts', () => {
     }
     await file.close()
     expect([fs.counts.append, fs.counts.sync, fs.counts.syncDirectory, fs.writtenBytes]).toEqual([3, 3, 1, 300])
-    const order = fs.log.map((event) => (event.moment === 'note' ? event.text : `${event.operation} ${event.moment}`))
+    const order = fs.log.map((event) => (event.phase === 'note' ? event.text : `${event.operation} ${event.phase}`))
     for (let record = 0; record < 3; record++) {
       const acknowledged = order.indexOf(`acknowledged ${record}`)
       expect(order[acknowledged - 1]).toBe('sync done')

@@ -10,7 +10,7 @@ import type { FileWrites } from '../src/write-fully.ts'
 const durableFd = -2
 
 /** A file in memory whose system reads and writes at most `stepBytes` in each call, as a real system may. */
-function reluctantFile(stepBytes: number, capacityBytes = Number.POSITIVE_INFINITY) {
+function shortWriteFile(stepBytes: number, capacityBytes = Number.POSITIVE_INFINITY) {
   let content = new Uint8Array(0)
   const calls: { name: string; count: number; offset: number }[] = []
   const store = (data: Uint8Array, offset: number) => {
@@ -60,7 +60,7 @@ function reluctantFile(stepBytes: number, capacityBytes = Number.POSITIVE_INFINI
 describe('short reads and writes', () => {
   it('are retried for the rest of a write, in whole or partial chunks', async () => {
     for (const stepBytes of [1, 2, 3, 5, 7, 100]) {
-      const { file, content } = reluctantFile(stepBytes)
+      const { file, content } = shortWriteFile(stepBytes)
       const chunks = [Uint8Array.of(1, 2, 3), new Uint8Array(0), Uint8Array.of(4), Uint8Array.of(5, 6, 7, 8)]
       await file.writeAt(chunks, 2)
       expect([...content()]).toEqual([0, 0, 1, 2, 3, 4, 5, 6, 7, 8])
@@ -71,7 +71,7 @@ describe('short reads and writes', () => {
   })
 
   it('pass at most IOV_MAX buffers per call', async () => {
-    const { file, calls, content } = reluctantFile(1_000_000)
+    const { file, calls, content } = shortWriteFile(1_000_000)
     await file.writeAt(
       Array.from({ length: 2_049 }, (_, index) => Uint8Array.of(index)),
       0,
@@ -85,14 +85,14 @@ describe('short reads and writes', () => {
   })
 
   it('fail if no bytes are written, instead of retrying forever', async () => {
-    const { file } = reluctantFile(0)
+    const { file } = shortWriteFile(0)
     const error = await file.writeAt([Uint8Array.of(1)], 0).catch((caught: unknown) => caught)
     expect(error).toBeInstanceOf(FileIoError)
     expect(error).toMatchObject({ operation: 'write', errno: 'EIO' })
   })
 
   it('report the errno of a failure part-way through', async () => {
-    const { file, content } = reluctantFile(2, 5)
+    const { file, content } = shortWriteFile(2, 5)
     const error = await file.append([new Uint8Array(9).fill(1)]).catch((caught: unknown) => caught)
     expect(error).toBeInstanceOf(NoSpaceError)
     expect(content().length).toBe(5)
@@ -101,13 +101,13 @@ describe('short reads and writes', () => {
 
 describe('a synced write', () => {
   it('syncs once, when every byte is written', async () => {
-    const { file, calls } = reluctantFile(2)
+    const { file, calls } = shortWriteFile(2)
     await file.writeAt([Uint8Array.of(1, 2, 3, 4)], 0, 'data')
     expect(calls.map(({ name }) => name)).toEqual(['write', 'write', 'datasync'])
   })
 
   it('is one system call if the file has no other unsynced changes', async () => {
-    const { file, calls } = reluctantFile(9)
+    const { file, calls } = shortWriteFile(9)
     const made = async (body: () => Promise<unknown>) => {
       const before = calls.length
       await body()
@@ -143,11 +143,11 @@ describe('a synced write', () => {
   )
 
   it('reports which of its two steps failed, and does not sync a partial write', async () => {
-    const broken = await reluctantFile(9)
+    const broken = await shortWriteFile(9)
       .file.writeAt([Uint8Array.of(1)], 0, 'all')
       .catch((caught: unknown) => caught)
     expect(broken).toMatchObject({ operation: 'sync', errno: 'EIO' })
-    const { file, calls } = reluctantFile(2, 3)
+    const { file, calls } = shortWriteFile(2, 3)
     const full = await file.writeAt([Uint8Array.of(1, 2, 3, 4, 5)], 0, 'data').catch((caught: unknown) => caught)
     expect(full).toBeInstanceOf(NoSpaceError)
     expect(calls.map(({ name }) => name)).not.toContain('datasync')

@@ -1,10 +1,10 @@
-import { type Instant, is, type TreeDebt, treeDebtCheck } from '@stratakv/core'
+import { type CompactionBacklog, compactionBacklogCheck, type Instant, is } from '@stratakv/core'
 
 /** What has happened since the previous observation. */
 export interface FlowObservation {
   readonly now: Instant
-  /** See `FlowSignals.debts`. */
-  readonly debts: readonly TreeDebt[]
+  /** See `FlowSignals.backlogs`. */
+  readonly backlogs: readonly CompactionBacklog[]
   /** True while the engine removes a range of keys: see `FlowSignals.rangeDeletionCount`. */
   readonly isDeletingRange: boolean
   /** Bytes of the writes that were charged, less those that were refunded. Only writes of clients count. */
@@ -18,10 +18,10 @@ export interface FlowLimits {
   /** `Infinity`: no limit. */
   readonly bytesPerSecond: number
   /** Fraction of commands rejected at random before they start, from 0 to 1. */
-  readonly refusedShare: number
+  readonly discardRatio: number
 }
 
-export const noLimits: FlowLimits = { bytesPerSecond: Number.POSITIVE_INFINITY, refusedShare: 0 }
+export const noLimits: FlowLimits = { bytesPerSecond: Number.POSITIVE_INFINITY, discardRatio: 0 }
 
 /** A change of the limits, or another action of a policy, with a human-readable cause. */
 export interface FlowStep {
@@ -51,7 +51,7 @@ export const observationIntervalMs = 100
 
 export const flowObservationCheck = is.having<FlowObservation>({
   now: is.anyNumber,
-  debts: is.arrayOf(treeDebtCheck),
+  backlogs: is.arrayOf(compactionBacklogCheck),
   isDeletingRange: is.boolean,
   chargedBytes: is.anyNumber,
   wasLimitReached: is.boolean,

@@ -22,6 +22,6 @@ export {
   type FlowThresholds,
   flowThresholds,
   type LoweredThresholds,
-  thresholdsBelowBrakes,
+  thresholdsBelowWriteStall,
 } from './thresholds.ts'
 export { type TikvPolicy, tikvPolicy } from './tikv/tikv-policy.ts'

@@ -1,5 +1,13 @@
-import { checkArgument, type EngineBrakes, engineBrakesCheck, GiB, is, StrataError, withDefaults } from '@stratakv/core'
-import { byteText } from './byte-text.ts'
+import {
+  checkArgument,
+  GiB,
+  is,
+  StrataError,
+  type WriteStallThresholds,
+  withDefaults,
+  writeStallThresholdsCheck,
+} from '@stratakv/core'
+import { formatBytes } from './format-bytes.ts'
 
 /** The backlog of one LSM tree at which throttling starts: TiKV's `storage.flow-control` section, in camel case. */
 export interface FlowThresholds {
@@ -26,11 +34,11 @@ const descriptions: Readonly<Record<keyof FlowThresholds, { readonly key: string
   l0FilesThreshold: { key: 'storage.flow-control.l0-files-threshold', text: String },
   softPendingCompactionBytesLimit: {
     key: 'storage.flow-control.soft-pending-compaction-bytes-limit',
-    text: byteText,
+    text: formatBytes,
   },
   hardPendingCompactionBytesLimit: {
     key: 'storage.flow-control.hard-pending-compaction-bytes-limit',
-    text: byteText,
+    text: formatBytes,
   },
 }
 
@@ -41,12 +49,12 @@ export class FlowThresholdError extends StrataError {
   readonly key: string
   readonly value: unknown
   /** Description of the values that the key allows. */
-  readonly takes: string
-  constructor(key: string, value: unknown, takes: string) {
-    super(`${key} must be ${takes}, but is ${String(value)}`)
+  readonly expected: string
+  constructor(key: string, value: unknown, expected: string) {
+    super(`${key} must be ${expected}, but is ${String(value)}`)
     this.key = key
     this.value = value
-    this.takes = takes
+    this.expected = expected
   }
 }
 
@@ -68,8 +76,8 @@ export function flowThresholds(given: Partial<FlowThresholds> = {}): FlowThresho
   }
   const { softPendingCompactionBytesLimit: soft, hardPendingCompactionBytesLimit: hard } = thresholds
   if (soft > hard) {
-    const takes = `at most ${descriptions.hardPendingCompactionBytesLimit.key} (${hard})`
-    throw new FlowThresholdError(descriptions.softPendingCompactionBytesLimit.key, soft, takes)
+    const expected = `at most ${descriptions.hardPendingCompactionBytesLimit.key} (${hard})`
+    throw new FlowThresholdError(descriptions.softPendingCompactionBytesLimit.key, soft, expected)
   }
   return thresholds
 }
@@ -84,7 +92,7 @@ export interface LoweredThresholds {
  * The backlog keeps growing for a while after throttling starts, so that must start well below the engine's stall
  * threshold.
  */
-const shareOfBrake = 3 / 4
+const stallThresholdRatio = 3 / 4
 
 /**
  * Lowers the thresholds below those at which the engine itself slows or stops writes. Otherwise the engine would always
@@ -93,24 +101,27 @@ const shareOfBrake = 3 / 4
  *
  * @throws FlowThresholdError
  */
-export function thresholdsBelowBrakes(wanted: Partial<FlowThresholds>, brakes: EngineBrakes): LoweredThresholds {
+export function thresholdsBelowWriteStall(
+  wanted: Partial<FlowThresholds>,
+  stallThresholds: WriteStallThresholds,
+): LoweredThresholds {
   checkArgument('wanted', wanted, givenCheck)
-  checkArgument('brakes', brakes, engineBrakesCheck)
+  checkArgument('stallThresholds', stallThresholds, writeStallThresholdsCheck)
   const thresholds = flowThresholds(wanted)
   const notes: string[] = []
-  const lower = (name: keyof FlowThresholds, brake: number | undefined, effect: string): number => {
+  const lower = (name: keyof FlowThresholds, stallThreshold: number | undefined, effect: string): number => {
     const before = thresholds[name]
-    if (brake === undefined) return before
-    const after = Math.max(1, Math.min(before, Math.floor(brake * shareOfBrake)))
+    if (stallThreshold === undefined) return before
+    const after = Math.max(1, Math.min(before, Math.floor(stallThreshold * stallThresholdRatio)))
     const { key, text } = descriptions[name]
     if (after < before) {
       notes.push(
-        `${key} lowered from ${text(before)} to ${text(after)}, because the engine ${effect} at ${text(brake)}`,
+        `${key} lowered from ${text(before)} to ${text(after)}, because the engine ${effect} at ${text(stallThreshold)}`,
       )
     }
     return after
   }
-  const { waitingMemtables, level0Files, pendingCompactionBytes } = brakes
+  const { waitingMemtables, level0Files, pendingCompactionBytes } = stallThresholds
   const [slows, stops] = ['slows down writes', 'stops writes']
   return {
     thresholds: {

@@ -2,9 +2,9 @@ import { columnFamilies, MiB } from '@stratakv/core'
 import { CompactingTree, forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { AdaptivePolicy, noLimits } from '../src/index.ts'
-import { meanBytes, runLoad, swing } from './support/load-run.ts'
+import { meanBytes, runLoad, variation } from './support/load-run.ts'
 
-const thresholds = { beginsAtFiles: 6, maxLevel0Files: 10 }
+const thresholds = { throttleStartFiles: 6, maxLevel0Files: 10 }
 const unlimited = Number.POSITIVE_INFINITY
 
 /** A tree whose levels are as full as they get. */
@@ -36,7 +36,7 @@ describe('adaptive policy', () => {
     expect(off.some(({ writtenBytes }) => writtenBytes === 0)).toBe(true)
     expect(adaptive.some(({ wasStopped }) => wasStopped)).toBe(false)
     expect(Math.min(...adaptive.map(({ writtenBytes }) => writtenBytes))).toBeGreaterThan(meanBytes(adaptive) / 10)
-    expect(swing(adaptive)).toBeLessThan(swing(off) / 2)
+    expect(variation(adaptive)).toBeLessThan(variation(off) / 2)
     expect(meanBytes(adaptive)).toBeGreaterThan(0.8 * meanBytes(off))
   })
 
@@ -84,7 +84,7 @@ describe('adaptive policy', () => {
 
   it('finds its rate when a store starts with a backlog, without blocking clients', () => {
     const tree = grownTree(disks[1]!)
-    while (tree.debts()[0]!.level0Files < thresholds.maxLevel0Files) {
+    while (tree.backlogs()[0]!.level0Files < thresholds.maxLevel0Files) {
       for (let bytes = 0; bytes < MiB(1) && tree.write(4096); bytes += 4096);
       tree.advance(100)
     }
@@ -96,20 +96,26 @@ describe('adaptive policy', () => {
 
   it('takes no action on a store that has only followers', () => {
     const policy = new AdaptivePolicy(thresholds)
-    const debts = [{ columnFamilies, waitingMemtables: 0, level0Files: 11, pendingCompactionBytes: MiB(500) }]
+    const backlogs = [{ columnFamilies, waitingMemtables: 0, level0Files: 11, pendingCompactionBytes: MiB(500) }]
     for (let now = 0; now < 60_000; now += 100) {
-      const seen = { now, debts, isDeletingRange: false, chargedBytes: 0, wasLimitReached: false }
+      const seen = { now, backlogs, isDeletingRange: false, chargedBytes: 0, wasLimitReached: false }
       expect(policy.observe(seen)).toEqual({ limits: noLimits, steps: [] })
     }
-    const seen = { now: 60_000, debts, isDeletingRange: false, chargedBytes: 1, wasLimitReached: false }
+    const seen = { now: 60_000, backlogs, isDeletingRange: false, chargedBytes: 1, wasLimitReached: false }
     expect(policy.observe(seen).steps).toMatchObject([{ action: 'begin' }])
   })
 
   it('does not slow clients down for the removal of a large table', () => {
     const policy = new AdaptivePolicy(thresholds)
     const observe = (second: number, pendingCompactionBytes: number, isDeletingRange: boolean) => {
-      const debt = { columnFamilies, waitingMemtables: 0, level0Files: second % 4, pendingCompactionBytes }
-      const seen = { now: second * 1000, debts: [debt], isDeletingRange, chargedBytes: MiB(8), wasLimitReached: false }
+      const backlog = { columnFamilies, waitingMemtables: 0, level0Files: second % 4, pendingCompactionBytes }
+      const seen = {
+        now: second * 1000,
+        backlogs: [backlog],
+        isDeletingRange,
+        chargedBytes: MiB(8),
+        wasLimitReached: false,
+      }
       return policy.observe(seen).limits.bytesPerSecond
     }
     for (let second = 0; second < 60; second++) expect(observe(second, 0, false)).toBe(unlimited)
@@ -129,7 +135,7 @@ describe('adaptive policy', () => {
       policy,
       offeredBytes: () => MiB(3),
       onSecond(second) {
-        if (second === 600) policy.thresholds = { beginsAtFiles: 4, maxLevel0Files: 6 }
+        if (second === 600) policy.thresholds = { throttleStartFiles: 4, maxLevel0Files: 6 }
       },
     })
     expect(peakOf(300, 600)).toBeGreaterThan(6)

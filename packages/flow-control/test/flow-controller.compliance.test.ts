@@ -3,7 +3,7 @@ import { writeAdmissionCompliance } from '@stratakv/core/compliance'
 import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { FlowController, type FlowLimits, type FlowPolicy, noLimits } from '../src/index.ts'
-import { quietSignals } from './support/quiet-signals.ts'
+import { idleSignals } from './support/idle-signals.ts'
 
 writeAdmissionCompliance(
   { describe, it, expect },
@@ -12,20 +12,20 @@ writeAdmissionCompliance(
       const clock = simulatedClock()
       let limits: FlowLimits = noLimits
       const policy: FlowPolicy = { name: 'scripted', observe: () => ({ limits, steps: [] }) }
-      const admission = new FlowController({ signals: quietSignals(), clock, random: seededRandom(1) }, policy)
+      const admission = new FlowController({ signals: idleSignals(), clock, random: seededRandom(1) }, policy)
       return {
         admission,
         now: () => clock.now(),
         pass: (ms) => clock.advance(ms),
         pressure: {
           async raise() {
-            limits = { bytesPerSecond: 100_000, refusedShare: 0 }
+            limits = { bytesPerSecond: 100_000, discardRatio: 0 }
             await clock.advance(100)
             // This write overdraws the limiter by half a second.
             await admission.charge(50_000, clock.now() + 1_000, 'normal')
           },
           async overload() {
-            limits = { bytesPerSecond: 100_000, refusedShare: 1 }
+            limits = { bytesPerSecond: 100_000, discardRatio: 1 }
             await clock.advance(100)
           },
           relieve() {

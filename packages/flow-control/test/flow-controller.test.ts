@@ -2,7 +2,7 @@ import { MiB, seededRandom } from '@stratakv/core'
 import { CompactingTree, type SimulatedClock, simulatedClock } from '@stratakv/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { AdaptivePolicy, FlowController, type FlowLimits, type FlowPolicy, noLimits } from '../src/index.ts'
-import { quietSignals } from './support/quiet-signals.ts'
+import { idleSignals } from './support/idle-signals.ts'
 
 const far = 3_600_000
 let clock: SimulatedClock
@@ -21,11 +21,11 @@ beforeEach(() => {
       return { limits, steps: [] }
     },
   }
-  controller = new FlowController({ signals: quietSignals(), clock, random: seededRandom(1) }, policy)
+  controller = new FlowController({ signals: idleSignals(), clock, random: seededRandom(1) }, policy)
 })
 
-async function limitTo(bytesPerSecond: number, refusedShare = 0): Promise<void> {
-  limits = { bytesPerSecond, refusedShare }
+async function limitTo(bytesPerSecond: number, discardRatio = 0): Promise<void> {
+  limits = { bytesPerSecond, discardRatio }
   await clock.advance(100)
 }
 
@@ -126,7 +126,7 @@ describe('flow controller', () => {
 
   it('keeps the last thousand steps with their causes', async () => {
     const tree = new CompactingTree({ memtableBytes: MiB(4), bytesPerSecond: MiB(10) })
-    const policy = new AdaptivePolicy({ beginsAtFiles: 6, maxLevel0Files: 10 })
+    const policy = new AdaptivePolicy({ throttleStartFiles: 6, maxLevel0Files: 10 })
     const steps: string[] = []
     const deps = {
       signals: tree,
@@ -143,6 +143,6 @@ describe('flow controller', () => {
     watched.close()
     expect(watched.steps.map(({ action }) => action)).toEqual(steps)
     expect(watched.steps[0]).toMatchObject({ action: 'begin', cf: 'default', unixMs: expect.any(Number) })
-    expect(tree.debts()[0]!.level0Files).toBeLessThan(12)
+    expect(tree.backlogs()[0]!.level0Files).toBeLessThan(12)
   })
 })

@@ -3,7 +3,7 @@ import {
   defaultFlowThresholds,
   FlowThresholdError,
   flowThresholds,
-  thresholdsBelowBrakes,
+  thresholdsBelowWriteStall,
 } from '@stratakv/flow-control'
 import { describe, expect, it } from 'vitest'
 
@@ -21,29 +21,29 @@ describe('flow thresholds', () => {
     [{ memtablesThreshold: 0 }, 'memtables-threshold', 'an integer of at least 1'],
     [{ l0FilesThreshold: -1 }, 'l0-files-threshold', 'an integer of at least 1'],
     [{ softPendingCompactionBytesLimit: 0 }, 'soft-pending-compaction-bytes-limit', 'an integer of at least 1'],
-    [{ hardPendingCompactionBytesLimit: Number.NaN }, 'hard-pending-compaction-bytes-limit', 'a whole number'],
+    [{ hardPendingCompactionBytesLimit: Number.NaN }, 'hard-pending-compaction-bytes-limit', 'an integer'],
     [
       { softPendingCompactionBytesLimit: 11, hardPendingCompactionBytesLimit: 10 },
       'soft-pending-compaction-bytes-limit',
       'at most storage.flow-control.hard-pending-compaction-bytes-limit (10)',
     ],
-  ])('refuse %j', (given, name, takes) => {
-    const refused = expect(() => flowThresholds(given))
-    refused.toThrow(FlowThresholdError)
+  ])('reject %j', (given, name, expected) => {
+    const assertion = expect(() => flowThresholds(given))
+    assertion.toThrow(FlowThresholdError)
     const key = `storage.flow-control.${name}`
     const value = Object.values(given)[0]
-    refused.toThrow(expect.objectContaining({ key, value, takes: expect.stringContaining(takes) }))
-    refused.toThrow(`${key} takes ${takes}`)
+    assertion.toThrow(expect.objectContaining({ key, value, expected: expect.stringContaining(expected) }))
+    assertion.toThrow(`${key} must be ${expected}`)
   })
 
   it('are unchanged if the engine has no write stalls', () => {
-    expect(thresholdsBelowBrakes({}, {})).toEqual({ thresholds: defaultFlowThresholds, notes: [] })
+    expect(thresholdsBelowWriteStall({}, {})).toEqual({ thresholds: defaultFlowThresholds, notes: [] })
     const later = { level0Files: { slow: 40, stop: 50 } }
-    expect(thresholdsBelowBrakes({}, later)).toEqual({ thresholds: defaultFlowThresholds, notes: [] })
+    expect(thresholdsBelowWriteStall({}, later)).toEqual({ thresholds: defaultFlowThresholds, notes: [] })
   })
 
   it("are lowered below LevelDB's stall threshold, with a note", () => {
-    expect(thresholdsBelowBrakes({}, { level0Files: { slow: 8, stop: 12 } })).toEqual({
+    expect(thresholdsBelowWriteStall({}, { level0Files: { slow: 8, stop: 12 } })).toEqual({
       thresholds: { ...defaultFlowThresholds, l0FilesThreshold: 6 },
       notes: [
         'storage.flow-control.l0-files-threshold lowered from 20 to 6, because the engine slows down writes at 8',
@@ -52,7 +52,7 @@ describe('flow thresholds', () => {
   })
 
   it("are lowered below RocksDB's thresholds: the soft limit by its slowdown trigger, the hard limit by its stop trigger", () => {
-    const { thresholds, notes } = thresholdsBelowBrakes(
+    const { thresholds, notes } = thresholdsBelowWriteStall(
       {},
       { waitingMemtables: { slow: 1, stop: 2 }, pendingCompactionBytes: { slow: GiB(64), stop: GiB(256) } },
     )

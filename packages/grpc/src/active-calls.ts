@@ -1,5 +1,5 @@
 import { RpcStatusError, type RpcStream, rpcStatus } from '@stratakv/core'
-import { shutDownText } from './shut-down.ts'
+import { shutdownMessage } from './shutdown.ts'
 
 /**
  * Tracks what a graceful shutdown waits for. Clients keep streams such as BatchCommands and Tso open indefinitely, so
@@ -25,6 +25,6 @@ export class ActiveCalls {
         this.#onIdle = resolve
       })
     }
-    for (const stream of this.streams) stream.fail(new RpcStatusError(rpcStatus.unavailable, shutDownText))
+    for (const stream of this.streams) stream.fail(new RpcStatusError(rpcStatus.unavailable, shutdownMessage))
   }
 }

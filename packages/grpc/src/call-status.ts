@@ -21,10 +21,7 @@ export function outcomeOf(trailers: IncomingHttpHeaders): Outcome | undefined {
 
 /** Maps a non-gRPC HTTP response, from a proxy or another service on the port, to an error. */
 export function outcomeOfHttp(httpStatus: number): RpcStatusError {
-  return new RpcStatusError(
-    httpCodes[httpStatus] ?? rpcStatus.unknown,
-    `unexpected HTTP status ${httpStatus}`,
-  )
+  return new RpcStatusError(httpCodes[httpStatus] ?? rpcStatus.unknown, `unexpected HTTP status ${httpStatus}`)
 }
 
 const httpCodes: Readonly<Record<number, RpcStatusCode>> = {

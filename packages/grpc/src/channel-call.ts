@@ -8,10 +8,10 @@ import {
   type Timer,
 } from '@stratakv/core'
 import { type Outcome, outcomeOf, outcomeOfHttp, outcomeOfReset } from './call-status.ts'
-import type { SessionTaker } from './channel-connection.ts'
-import { refuseCompressed } from './message-compression.ts'
+import type { SessionWaiter } from './channel-connection.ts'
+import { rejectCompressed } from './message-compression.ts'
 import { FrameReader } from './message-frames.ts'
-import { brokenText } from './shut-down.ts'
+import { closeReason } from './shutdown.ts'
 
 /** State that all calls of one channel share. */
 export interface ChannelContext {
@@ -25,7 +25,7 @@ const userAgent = 'grpc-node-stratakv'
 const maxTimeoutMs = 99_999_999
 
 /** One call, from its request headers to its status. Subclasses define how messages are sent and received. */
-export abstract class ChannelCall<Req, Res> implements SessionTaker {
+export abstract class ChannelCall<Req, Res> implements SessionWaiter {
   protected readonly method: MethodDefinition<Req, Res>
   protected readonly context: ChannelContext
   protected readonly reader: FrameReader
@@ -33,12 +33,12 @@ export abstract class ChannelCall<Req, Res> implements SessionTaker {
   readonly #options: RpcCallOptions | undefined
   #timer: Timer | undefined
   #outcome: Outcome | undefined
-  #isOver = false
+  #isFinished = false
 
   constructor(method: MethodDefinition<Req, Res>, context: ChannelContext, options: RpcCallOptions | undefined) {
     this.method = method
     this.context = context
-    this.reader = new FrameReader(context.maxMessageBytes, refuseCompressed)
+    this.reader = new FrameReader(context.maxMessageBytes, rejectCompressed)
     this.#options = options
   }
 
@@ -49,22 +49,22 @@ export abstract class ChannelCall<Req, Res> implements SessionTaker {
   /** Called when the outcome is known and no more data will arrive. Calls `finish` once all messages are delivered. */
   protected abstract ended(outcome: Outcome): void
   /** Reports the outcome to the caller. Called once. */
-  protected abstract tell(outcome: Outcome): void
+  protected abstract reportOutcome(outcome: Outcome): void
 
-  protected get isOver(): boolean {
-    return this.#isOver
+  protected get isFinished(): boolean {
+    return this.#isFinished
   }
 
   /** Starts the timeout and listens to the abort signal. False: the call has already ended and must not be sent. */
   begin(): boolean {
     const { signal, timeoutMs } = this.#options ?? {}
     if (signal?.aborted) {
-      this.over(cancelledByCaller(signal.reason))
+      this.finish(canceledByCaller(signal.reason))
       return false
     }
     if (timeoutMs !== undefined) {
       const exceeded = () =>
-        this.giveUp(new RpcStatusError(rpcStatus.deadlineExceeded, `no response within ${timeoutMs} ms`))
+        this.abort(new RpcStatusError(rpcStatus.deadlineExceeded, `no response within ${timeoutMs} ms`))
       if (timeoutMs <= 0) {
         exceeded()
         return false
@@ -76,15 +76,15 @@ export abstract class ChannelCall<Req, Res> implements SessionTaker {
     return true
   }
 
-  take(session: ClientHttp2Session): void {
-    if (this.#isOver) return
+  onSession(session: ClientHttp2Session): void {
+    if (this.#isFinished) return
     let stream: ClientHttp2Stream
     try {
       stream = session.request(this.#headers())
     } catch (cause) {
       // The session has just closed, or the metadata contains an invalid header. Nothing was sent in either case.
       const status = session.destroyed || session.closed ? rpcStatus.unavailable : rpcStatus.internal
-      this.over(new RpcStatusError(status, cause instanceof Error ? cause.message : String(cause), { cause }))
+      this.finish(new RpcStatusError(status, cause instanceof Error ? cause.message : String(cause), { cause }))
       return
     }
     this.stream = stream
@@ -95,7 +95,7 @@ export abstract class ChannelCall<Req, Res> implements SessionTaker {
       else this.#outcome ??= outcomeOf(headers)
     })
     stream.on('data', (chunk: Buffer) => {
-      if (this.#isOver) return
+      if (this.#isFinished) return
       this.reader.push(chunk)
       this.guarded(() => this.received())
     })
@@ -103,7 +103,7 @@ export abstract class ChannelCall<Req, Res> implements SessionTaker {
       this.#outcome = outcomeOf(trailers) ?? this.#outcome
     })
     stream.on('end', () => {
-      if (this.#outcome !== undefined && !this.#isOver) this.ended(this.#outcome)
+      if (this.#outcome !== undefined && !this.#isFinished) this.ended(this.#outcome)
     })
     let failure: Error | undefined
     // Kept for 'close', which always follows and decides the outcome.
@@ -111,7 +111,7 @@ export abstract class ChannelCall<Req, Res> implements SessionTaker {
       failure = error
     })
     stream.on('close', () => {
-      if (this.#isOver) return
+      if (this.#isFinished) return
       if (this.#outcome !== undefined) {
         this.ended(this.#outcome)
         return
@@ -120,10 +120,10 @@ export abstract class ChannelCall<Req, Res> implements SessionTaker {
       // right after, so its state is checked one microtask later.
       const { rstCode } = stream
       queueMicrotask(() => {
-        if (this.#isOver) return
-        this.over(
+        if (this.#isFinished) return
+        this.finish(
           session.destroyed || session.closed
-            ? new RpcStatusError(rpcStatus.unavailable, failure?.message ?? brokenText(session), { cause: failure })
+            ? new RpcStatusError(rpcStatus.unavailable, failure?.message ?? closeReason(session), { cause: failure })
             : outcomeOfReset(rstCode),
         )
       })
@@ -137,33 +137,33 @@ export abstract class ChannelCall<Req, Res> implements SessionTaker {
       run()
     } catch (cause) {
       const detail = cause instanceof Error ? cause.message : String(cause)
-      this.giveUp(cause instanceof RpcStatusError ? cause : new RpcStatusError(rpcStatus.internal, detail, { cause }))
+      this.abort(cause instanceof RpcStatusError ? cause : new RpcStatusError(rpcStatus.internal, detail, { cause }))
     }
   }
 
-  refuse(error: RpcStatusError): void {
-    if (!this.#isOver) this.over(error)
+  onConnectError(error: RpcStatusError): void {
+    if (!this.#isFinished) this.finish(error)
   }
 
   /** Cancels the stream and ends the call with `error`. */
-  giveUp(error: RpcStatusError): void {
-    if (this.#isOver) return
+  abort(error: RpcStatusError): void {
+    if (this.#isFinished) return
     this.stream?.close(constants.NGHTTP2_CANCEL)
-    this.over(error)
+    this.finish(error)
     // Discards the bytes that have already arrived.
     this.stream?.resume()
   }
 
-  protected over(outcome: Outcome): void {
-    if (this.#isOver) return
-    this.#isOver = true
+  protected finish(outcome: Outcome): void {
+    if (this.#isFinished) return
+    this.#isFinished = true
     this.#timer?.cancel()
     this.#options?.signal?.removeEventListener('abort', this.#onAbort)
     this.context.running.delete(this as unknown as ChannelCall<never, unknown>)
-    this.tell(outcome)
+    this.reportOutcome(outcome)
   }
 
-  readonly #onAbort = (): void => this.giveUp(cancelledByCaller(this.#options?.signal?.reason))
+  readonly #onAbort = (): void => this.abort(canceledByCaller(this.#options?.signal?.reason))
 
   #headers(): OutgoingHttpHeaders {
     const { timeoutMs, metadata } = this.#options ?? {}
@@ -179,6 +179,6 @@ export abstract class ChannelCall<Req, Res> implements SessionTaker {
   }
 }
 
-export function cancelledByCaller(cause: unknown): RpcStatusError {
+export function canceledByCaller(cause: unknown): RpcStatusError {
   return new RpcStatusError(rpcStatus.cancelled, 'the call was canceled by the caller', { cause })
 }

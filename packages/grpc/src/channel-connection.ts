@@ -3,18 +3,18 @@ import { connect as connectTcp, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import {
   type Clock,
-  fraction,
   type Instant,
   type Random,
   type RpcCallOptions,
   RpcStatusError,
+  randomFraction,
   rpcStatus,
   type Timer,
 } from '@stratakv/core'
 import type { ChannelSecurity } from './channel-security.ts'
 import { connectionWindowBytes, streamWindowBytes } from './receive-windows.ts'
 import { endAfterReading } from './session-end.ts'
-import { watchShutDown } from './shut-down.ts'
+import { watchShutdown } from './shutdown.ts'
 
 /** Multiplier of the exponential reconnect backoff. */
 const backoffFactor = 1.6
@@ -26,17 +26,17 @@ export interface ConnectionDeps {
 }
 
 export interface ConnectionOptions {
-  readonly connectMs: number
-  readonly keepaliveMs: number
+  readonly connectTimeoutMs: number
+  readonly keepaliveIntervalMs: number
   readonly keepaliveTimeoutMs: number
-  readonly minReconnectMs: number
-  readonly maxReconnectMs: number
+  readonly minReconnectDelayMs: number
+  readonly maxReconnectDelayMs: number
 }
 
 /** Receives either a session to send on or the connection error. */
-export interface SessionTaker {
-  take(session: ClientHttp2Session): void
-  refuse(error: RpcStatusError): void
+export interface SessionWaiter {
+  onSession(session: ClientHttp2Session): void
+  onConnectError(error: RpcStatusError): void
 }
 
 /**
@@ -47,7 +47,7 @@ export class ChannelConnection {
   readonly #options: ConnectionOptions
   readonly #address: string
   #session: ClientHttp2Session | undefined
-  #connecting: { readonly socket: Socket | undefined; readonly takers: SessionTaker[]; timer: Timer } | undefined
+  #connecting: { readonly socket: Socket | undefined; readonly waiters: SessionWaiter[]; timer: Timer } | undefined
   #retryAt: Instant = 0
   #failureCount = 0
   #lastFailure: unknown
@@ -64,11 +64,11 @@ export class ChannelConnection {
    * Passes the session to `waiter`, immediately or once connected. During the reconnect backoff, `waiter` fails
    * immediately unless the caller skips the backoff.
    */
-  ask(taker: SessionTaker, { skipsBackoff = false }: Pick<RpcCallOptions, 'skipsBackoff'> = {}): void {
-    if (this.#session !== undefined) taker.take(this.#session)
-    else if (this.#connecting !== undefined) this.#connecting.takers.push(taker)
-    else if (!skipsBackoff && this.#deps.clock.now() < this.#retryAt) taker.refuse(this.#unreachable())
-    else this.#connect(taker)
+  acquire(waiter: SessionWaiter, { skipBackoff = false }: Pick<RpcCallOptions, 'skipBackoff'> = {}): void {
+    if (this.#session !== undefined) waiter.onSession(this.#session)
+    else if (this.#connecting !== undefined) this.#connecting.waiters.push(waiter)
+    else if (!skipBackoff && this.#deps.clock.now() < this.#retryAt) waiter.onConnectError(this.#unreachable())
+    else this.#connect(waiter)
   }
 
   close(): void {
@@ -80,7 +80,7 @@ export class ChannelConnection {
 
   #unreachable(): RpcStatusError {
     const { code, message } = (this.#lastFailure ?? {}) as { code?: string; message?: string }
-    const detail = message ?? code
+    const detail = code === 'ECONNREFUSED' ? 'connection refused' : message || code
     return new RpcStatusError(
       rpcStatus.unavailable,
       `cannot connect to ${this.#address}${detail ? `: ${detail}` : ''}`,
@@ -90,24 +90,29 @@ export class ChannelConnection {
     )
   }
 
-  async #connect(taker: SessionTaker): Promise<void> {
-    const timer = this.#deps.clock.after(this.#options.connectMs, () => {
-      fail(new RpcStatusError(rpcStatus.deadlineExceeded, `connection timed out after ${this.#options.connectMs} ms`))
+  async #connect(waiter: SessionWaiter): Promise<void> {
+    const timer = this.#deps.clock.after(this.#options.connectTimeoutMs, () => {
+      fail(
+        new RpcStatusError(
+          rpcStatus.deadlineExceeded,
+          `connection timed out after ${this.#options.connectTimeoutMs} ms`,
+        ),
+      )
     })
-    const attempt = { socket: undefined as Socket | undefined, takers: [taker], timer }
+    const attempt = { socket: undefined as Socket | undefined, waiters: [waiter], timer }
     this.#connecting = attempt
     const fail = (error: unknown) => {
       if (this.#connecting !== attempt) return
       this.#connecting = undefined
       timer.cancel()
       attempt.socket?.destroy()
-      const { minReconnectMs, maxReconnectMs } = this.#options
-      const waitMs = Math.min(maxReconnectMs, minReconnectMs * backoffFactor ** this.#failureCount)
+      const { minReconnectDelayMs, maxReconnectDelayMs } = this.#options
+      const waitMs = Math.min(maxReconnectDelayMs, minReconnectDelayMs * backoffFactor ** this.#failureCount)
       this.#failureCount++
       this.#lastFailure = error
       // Add up to 20% jitter, so that the clients of a restarted store do not all reconnect at once.
-      this.#retryAt = this.#deps.clock.now() + waitMs * (0.8 + fraction(this.#deps.random) / 5)
-      for (const each of attempt.takers) each.refuse(this.#unreachable())
+      this.#retryAt = this.#deps.clock.now() + waitMs * (0.8 + randomFraction(this.#deps.random) / 5)
+      for (const each of attempt.waiters) each.onConnectError(this.#unreachable())
     }
     let url: URL
     try {
@@ -132,7 +137,7 @@ export class ChannelConnection {
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
     })
     endAfterReading(session)
-    watchShutDown(session)
+    watchShutdown(session)
     let failure: unknown
     session.on('error', (error) => {
       failure = error
@@ -147,7 +152,7 @@ export class ChannelConnection {
       session.setLocalWindowSize(connectionWindowBytes)
       this.#session = session
       this.#keepAlive(session, socket)
-      for (const each of attempt.takers) each.take(session)
+      for (const each of attempt.waiters) each.onSession(session)
     })
     const leave = () => {
       if (this.#session !== session) return
@@ -184,7 +189,7 @@ export class ChannelConnection {
    */
   #keepAlive(session: ClientHttp2Session, socket: Socket): void {
     const { clock } = this.#deps
-    const { keepaliveMs, keepaliveTimeoutMs } = this.#options
+    const { keepaliveIntervalMs, keepaliveTimeoutMs } = this.#options
     let bytesRead = socket.bytesRead
     const check = () => {
       // On a busy event loop this can run between the session's destruction and its `close` event, when a ping would
@@ -192,7 +197,7 @@ export class ChannelConnection {
       if (session.destroyed) return
       if (socket.bytesRead !== bytesRead) {
         bytesRead = socket.bytesRead
-        this.#keepalive = clock.after(keepaliveMs, check)
+        this.#keepalive = clock.after(keepaliveIntervalMs, check)
         return
       }
       this.#keepalive = clock.after(keepaliveTimeoutMs, () => {
@@ -202,10 +207,10 @@ export class ChannelConnection {
         if (this.#session !== session) return
         this.#keepalive?.cancel()
         bytesRead = socket.bytesRead
-        this.#keepalive = clock.after(keepaliveMs, check)
+        this.#keepalive = clock.after(keepaliveIntervalMs, check)
       })
     }
-    this.#keepalive = clock.after(keepaliveMs, check)
+    this.#keepalive = clock.after(keepaliveIntervalMs, check)
   }
 }
 

@@ -7,13 +7,13 @@ import {
   rpcStatus,
 } from '@stratakv/core'
 import type { Outcome } from './call-status.ts'
-import { ChannelCall, type ChannelContext, cancelledByCaller } from './channel-call.ts'
+import { ChannelCall, type ChannelContext, canceledByCaller } from './channel-call.ts'
 import { frameMessage } from './message-frames.ts'
 
 /**
  * High-water mark for writes before the connection is ready. Above it, `write` returns false to signal backpressure.
  */
-const earlyBytesMark = 16 * 1024
+const earlyHighWaterMark = 16 * 1024
 
 /** A streaming call: it may send and receive more than one message. */
 export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements RpcCallStream<Req, Res> {
@@ -28,14 +28,14 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
   /** The outcome, held back until the preceding messages have been delivered. */
   #pendingOutcome: Outcome | undefined
   #outcome: Outcome | undefined
-  #isTold = false
+  #isEndNotified = false
 
   constructor(method: MethodDefinition<Req, Res>, context: ChannelContext, options: RpcCallOptions | undefined) {
     super(method, context, options)
   }
 
   write(message: Req): boolean {
-    if (this.isOver || this.#isHalfClosed) return true
+    if (this.isFinished || this.#isHalfClosed) return true
     let parts: readonly Buffer[] = []
     this.guarded(() => {
       parts = frameMessage(this.method.request.encode(message))
@@ -43,12 +43,12 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
     if (this.stream === undefined) {
       this.#early.push(...parts)
       for (const part of parts) this.#earlyByteCount += part.length
-      return this.#earlyByteCount < earlyBytesMark
+      return this.#earlyByteCount < earlyHighWaterMark
     }
     if (!this.stream.writable) return true
-    let hasRoom = true
-    for (const part of parts) hasRoom = this.stream.write(part)
-    return hasRoom
+    let hasCapacity = true
+    for (const part of parts) hasCapacity = this.stream.write(part)
+    return hasCapacity
   }
 
   onDrain(notify: () => void): void {
@@ -61,7 +61,7 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
 
   onEnd(notify: (error: RpcStatusError | undefined) => void): void {
     this.#notifyEnd = notify
-    if (this.#outcome !== undefined) queueMicrotask(this.#tellNow)
+    if (this.#outcome !== undefined) queueMicrotask(this.#flushEnd)
   }
 
   pause(): void {
@@ -73,43 +73,43 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
     if (!this.#isPaused) return
     this.#isPaused = false
     queueMicrotask(() => {
-      if (this.isOver || this.#isPaused) return
-      this.guarded(() => this.#handOver())
+      if (this.isFinished || this.#isPaused) return
+      this.guarded(() => this.#deliverMessages())
       if (!this.#isPaused) this.stream?.resume()
     })
   }
 
   halfClose(): void {
-    if (this.#isHalfClosed || this.isOver) return
+    if (this.#isHalfClosed || this.isFinished) return
     this.#isHalfClosed = true
     this.stream?.end()
   }
 
   cancel(): void {
-    this.giveUp(cancelledByCaller(undefined))
+    this.abort(canceledByCaller(undefined))
   }
 
   protected opened(stream: ClientHttp2Stream): void {
     stream.on('drain', () => {
-      if (!this.isOver) this.#notifyDrain?.()
+      if (!this.isFinished) this.#notifyDrain?.()
     })
     if (this.#isPaused) stream.pause()
-    const wasOverMark = this.#earlyByteCount >= earlyBytesMark
-    let hasRoom = true
-    for (const part of this.#early) hasRoom = stream.write(part)
+    const wasOverMark = this.#earlyByteCount >= earlyHighWaterMark
+    let hasCapacity = true
+    for (const part of this.#early) hasCapacity = stream.write(part)
     this.#early = []
     this.#earlyByteCount = 0
     if (this.#isHalfClosed) stream.end()
     // `write` returned false before the stream existed, so notify the writer that it can continue.
-    else if (wasOverMark && hasRoom) queueMicrotask(() => this.#notifyDrain?.())
+    else if (wasOverMark && hasCapacity) queueMicrotask(() => this.#notifyDrain?.())
   }
 
   protected received(): void {
-    this.#handOver()
+    this.#deliverMessages()
   }
 
-  #handOver(): void {
-    while (!this.#isPaused && !this.isOver) {
+  #deliverMessages(): void {
+    while (!this.#isPaused && !this.isFinished) {
       const bytes = this.reader.next()
       if (bytes === undefined) break
       const message = this.method.response.decode(bytes)
@@ -123,27 +123,27 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
         })
       }
     }
-    if (this.#isPaused || this.#pendingOutcome === undefined || this.isOver) return
+    if (this.#isPaused || this.#pendingOutcome === undefined || this.isFinished) return
     const isBroken = this.#pendingOutcome === 'ok' && this.reader.isInMessage
-    if (isBroken) this.over(new RpcStatusError(rpcStatus.internal, 'the stream ended in the middle of a message'))
-    else this.over(this.#pendingOutcome)
+    if (isBroken) this.finish(new RpcStatusError(rpcStatus.internal, 'the stream ended in the middle of a message'))
+    else this.finish(this.#pendingOutcome)
   }
 
   protected ended(outcome: Outcome): void {
     this.#pendingOutcome = outcome
-    this.#handOver()
+    this.#deliverMessages()
   }
 
-  protected tell(outcome: Outcome): void {
+  protected reportOutcome(outcome: Outcome): void {
     // Until both directions are closed, the stream counts towards the connection's limit of concurrent streams.
     this.stream?.end()
     this.#outcome = outcome
-    queueMicrotask(this.#tellNow)
+    queueMicrotask(this.#flushEnd)
   }
 
-  readonly #tellNow = (): void => {
-    if (this.#isTold || this.#notifyEnd === undefined || this.#outcome === undefined) return
-    this.#isTold = true
+  readonly #flushEnd = (): void => {
+    if (this.#isEndNotified || this.#notifyEnd === undefined || this.#outcome === undefined) return
+    this.#isEndNotified = true
     this.#notifyEnd(this.#outcome === 'ok' ? undefined : this.#outcome)
   }
 }

@@ -7,16 +7,16 @@ import { frameMessage } from './message-frames.ts'
 /** A unary call: one request, one response. */
 export class ChannelUnary<Req, Res> extends ChannelCall<Req, Res> {
   readonly #request: Req
-  readonly #resolve: (answer: Res) => void
+  readonly #resolve: (response: Res) => void
   readonly #reject: (error: RpcStatusError) => void
-  #answer: { readonly message: Res } | undefined
+  #response: { readonly message: Res } | undefined
 
   constructor(
     method: MethodDefinition<Req, Res>,
     context: ChannelContext,
     options: RpcCallOptions | undefined,
     request: Req,
-    resolve: (answer: Res) => void,
+    resolve: (response: Res) => void,
     reject: (error: RpcStatusError) => void,
   ) {
     super(method, context, options)
@@ -34,17 +34,18 @@ export class ChannelUnary<Req, Res> extends ChannelCall<Req, Res> {
   protected received(): void {
     const bytes = this.reader.next()
     if (bytes === undefined) return
-    if (this.#answer !== undefined) throw new RpcStatusError(rpcStatus.internal, 'received more than one response to a unary call')
-    this.#answer = { message: this.method.response.decode(bytes) }
+    if (this.#response !== undefined)
+      throw new RpcStatusError(rpcStatus.internal, 'received more than one response to a unary call')
+    this.#response = { message: this.method.response.decode(bytes) }
   }
 
   protected ended(outcome: Outcome): void {
-    const isMissing = outcome === 'ok' && this.#answer === undefined
-    this.over(isMissing ? new RpcStatusError(rpcStatus.internal, 'the call ended without a response') : outcome)
+    const isMissing = outcome === 'ok' && this.#response === undefined
+    this.finish(isMissing ? new RpcStatusError(rpcStatus.internal, 'the call ended without a response') : outcome)
   }
 
-  protected tell(outcome: Outcome): void {
-    if (outcome === 'ok') this.#resolve(this.#answer!.message)
+  protected reportOutcome(outcome: Outcome): void {
+    if (outcome === 'ok') this.#resolve(this.#response!.message)
     else this.#reject(outcome)
   }
 }

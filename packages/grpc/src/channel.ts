@@ -49,18 +49,18 @@ export interface GrpcRpcOptions {
    */
   readonly maxMessageBytes?: number
   /** Connection timeout, including the TLS handshake. Default: 5 s. */
-  readonly connectMs?: number
+  readonly connectTimeoutMs?: number
   /** A connection is pinged after being idle for this long. Default: 10 s, as in client-go. */
-  readonly keepaliveMs?: number
+  readonly keepaliveIntervalMs?: number
   /** Ping timeout, after which the connection is closed and its calls fail with UNAVAILABLE. Default: 3 s. */
   readonly keepaliveTimeoutMs?: number
   /**
    * Backoff after the first failed connection attempt; it grows by a factor of 1.6. Calls during the backoff fail
    * immediately. Default: 100 ms.
    */
-  readonly minReconnectMs?: number
+  readonly minReconnectDelayMs?: number
   /** Maximum reconnect backoff. Default: 3 s, because a restarted store is back within seconds. */
-  readonly maxReconnectMs?: number
+  readonly maxReconnectDelayMs?: number
   /** Enables TLS for all connections. Default: plaintext. */
   readonly security?: ChannelSecurityOptions
 }
@@ -69,11 +69,11 @@ export interface GrpcRpcOptions {
 export const validGrpcRpcOptions = is.options<GrpcRpcOptions>({
   connectionsPerAddress: is.integer(1, 1024),
   maxMessageBytes: is.integer(1),
-  connectMs: is.number(1),
-  keepaliveMs: is.number(1),
+  connectTimeoutMs: is.number(1),
+  keepaliveIntervalMs: is.number(1),
   keepaliveTimeoutMs: is.number(1),
-  minReconnectMs: is.number(0),
-  maxReconnectMs: is.number(0),
+  minReconnectDelayMs: is.number(0),
+  maxReconnectDelayMs: is.number(0),
   security: validChannelSecurity,
 })
 
@@ -83,17 +83,17 @@ const validCallOptions = is.options<RpcCallOptions>({
   signal: is.abortSignal,
   timeoutMs: is.number(Number.NEGATIVE_INFINITY),
   metadata: is.record,
-  skipsBackoff: is.boolean,
+  skipBackoff: is.boolean,
 })
 
 const defaults: Required<Omit<GrpcRpcOptions, 'security'>> = {
   connectionsPerAddress: 1,
   maxMessageBytes: 256 * 1024 ** 2,
-  connectMs: 5000,
-  keepaliveMs: 10_000,
+  connectTimeoutMs: 5000,
+  keepaliveIntervalMs: 10_000,
   keepaliveTimeoutMs: 3000,
-  minReconnectMs: 100,
-  maxReconnectMs: 3000,
+  minReconnectDelayMs: 100,
+  maxReconnectDelayMs: 3000,
 }
 
 /** Creates an `Rpc` over gRPC. Connections are opened lazily and kept until `close`. */
@@ -110,7 +110,7 @@ interface Connections {
 }
 
 class GrpcRpc implements Rpc {
-  readonly supports: RpcSupports = { batchingPays: true }
+  readonly supports: RpcSupports = { prefersBatching: true }
   readonly #deps: ConnectionDeps
   readonly #options: Required<Omit<GrpcRpcOptions, 'security'>>
   readonly #connections = new Map<string, Connections>()
@@ -139,7 +139,7 @@ class GrpcRpc implements Rpc {
     const connection = this.#connectionTo(address)
     return new Promise((resolve, reject) => {
       const call = new ChannelUnary(method, this.#context, options, request, resolve, reject)
-      if (call.begin()) connection.ask(call, options)
+      if (call.begin()) connection.acquire(call, options)
     })
   }
 
@@ -153,14 +153,14 @@ class GrpcRpc implements Rpc {
     checkArgument('options', options, validCallOptions)
     const connection = this.#connectionTo(address)
     const call = new ChannelStream(method, this.#context, options)
-    if (call.begin()) connection.ask(call, options)
+    if (call.begin()) connection.acquire(call, options)
     return call
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
     for (const call of [...this.#context.running]) {
-      call.giveUp(new RpcStatusError(rpcStatus.cancelled, 'the channel was closed'))
+      call.abort(new RpcStatusError(rpcStatus.cancelled, 'the channel was closed'))
     }
     for (const { list } of this.#connections.values()) for (const connection of list) connection.close()
     this.#connections.clear()

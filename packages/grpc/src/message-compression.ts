@@ -13,7 +13,7 @@ export function decompressorOf(encoding: string | undefined): Decompress {
   switch (encoding) {
     case undefined:
     case 'identity':
-      return refuseCompressed
+      return rejectCompressed
     case 'gzip':
       return unzipWith(gunzipSync)
     case 'deflate':
@@ -26,7 +26,7 @@ export function decompressorOf(encoding: string | undefined): Decompress {
 }
 
 /** For calls that did not negotiate a `grpc-encoding`. */
-export const refuseCompressed: Decompress = () => {
+export const rejectCompressed: Decompress = () => {
   throw new RpcStatusError(rpcStatus.internal, 'received a compressed message without a grpc-encoding')
 }
 

@@ -22,7 +22,7 @@ export function methodRoutes(methods: readonly MethodBinding[], context: ServerC
     if (stream.closed || stream.destroyed) return
     if (headers[':method'] !== 'POST') stream.respond({ ':status': 405 }, { endStream: true })
     else if (!isGrpc(headers['content-type'])) stream.respond({ ':status': 415 }, { endStream: true })
-    else (routes.get(headers[':path']) ?? refuseUnknown)(call)
+    else (routes.get(headers[':path']) ?? rejectUnknownMethod)(call)
   }
 }
 
@@ -40,7 +40,7 @@ function isGrpc(contentType: string | undefined): boolean {
   return contentType === 'application/grpc' || /^application\/grpc[+;]/.test(contentType ?? '')
 }
 
-function refuseUnknown({ stream, headers }: IncomingCall): void {
+function rejectUnknownMethod({ stream, headers }: IncomingCall): void {
   const error = new RpcStatusError(rpcStatus.unimplemented, `unknown method ${headers[':path']}`)
   stream.respond({ ':status': 200, 'content-type': 'application/grpc', ...trailersOf(error) }, { endStream: true })
 }

@@ -52,13 +52,13 @@ import {
   PdClusterMismatchError,
   PdCountError,
   PdProtocolError,
-  PdRefusedError,
+  PdRejectedError,
   type PdUnavailableError,
 } from './pd-errors.ts'
+import { PdHeartbeatStream } from './pd-heartbeat-stream.ts'
 import { type PdLeader, type PdMember, PdMembers } from './pd-members.ts'
 import { pdRecords } from './pd-records.ts'
-import { PdRegionReports } from './pd-reports.ts'
-import { isPassing, RetryBudget } from './pd-retry.ts'
+import { isTransient, RetryBudget } from './pd-retry.ts'
 import { PdTimestamps } from './pd-timestamps.ts'
 
 export {
@@ -66,7 +66,7 @@ export {
   PdClusterMismatchError,
   PdCountError,
   PdProtocolError,
-  PdRefusedError,
+  PdRejectedError,
   PdUnavailableError,
 } from './pd-errors.ts'
 export type { PdMember } from './pd-members.ts'
@@ -97,6 +97,11 @@ export interface PdClientOptions {
    * 10 s, because a PD election takes a few seconds.
    */
   readonly budgetMs?: number
+  /**
+   * Until a member has responded for the first time, fail with PdUnavailableError instead of retrying when every
+   * endpoint refuses the connection. Default: false.
+   */
+  readonly failFast?: boolean
 }
 
 export interface PdCallOptions {
@@ -122,6 +127,7 @@ const validOptions = is.object<PdClientOptions>({
   clusterId: is.optional(is.uint64),
   timeoutMs: is.optional(is.number(1)),
   budgetMs: is.optional(is.number(0)),
+  failFast: is.optional(is.boolean),
 })
 const validCallOptions = is.options<PdCallOptions>({ signal: is.abortSignal })
 const validStoresOptions = is.object<Parameters<PdClient['stores']>[0]>({
@@ -139,8 +145,8 @@ const validRegion = is.having({
 })
 const validHeartbeat = is.having({ region: validRegion, leader: is.record })
 
-const timeoutMsDefault = 3000
-const budgetMsDefault = 10_000
+const defaultTimeoutMs = 3000
+const defaultBudgetMs = 10_000
 /** Regions per request in an unlimited scan. Keeps the response below 4 MiB, which every gRPC client accepts. */
 const maxScanCount = 4096
 /** Maximum number of IDs per call; the protocol field has 32 bits. */
@@ -176,7 +182,7 @@ interface LeaderFields {
  * A network client for PD. Calls that fail with a transient error (server unreachable, leader changed) are retried
  * within the budget. A mutation may therefore be applied twice, which is harmless for all of these calls.
  *
- * Rejects with InvalidArgumentError, PdUnavailableError, PdClusterMismatchError, PdRefusedError or PdProtocolError;
+ * Rejects with InvalidArgumentError, PdUnavailableError, PdClusterMismatchError, PdRejectedError or PdProtocolError;
  * with RpcStatusError if PD returns a gRPC error status; and with ClosedError after `close`.
  */
 export class PdClient implements PlacementDriver {
@@ -187,20 +193,20 @@ export class PdClient implements PlacementDriver {
   readonly #budgetMs: number
   readonly #members: PdMembers
   readonly #timestamps: PdTimestamps
-  readonly #reports: PdRegionReports
-  readonly #heartbeats = new Set<PdRegionReports>()
+  readonly #reports: PdHeartbeatStream
+  readonly #heartbeats = new Set<PdHeartbeatStream>()
   #isClosed = false
 
   constructor(deps: PdClientDeps, options: PdClientOptions) {
     checkArgument('deps', deps, validDeps)
     checkArgument('options', options, validOptions)
-    const { endpoints, timeoutMs = timeoutMsDefault, budgetMs = budgetMsDefault } = options
+    const { timeoutMs = defaultTimeoutMs, budgetMs = defaultBudgetMs } = options
     this.#deps = deps
     this.#timeoutMs = timeoutMs
     this.#budgetMs = budgetMs
-    this.#members = new PdMembers(deps, endpoints, timeoutMs, options.clusterId)
+    this.#members = new PdMembers(deps, { ...options, timeoutMs })
     this.#timestamps = new PdTimestamps({ ...deps, members: this.#members }, { timeoutMs, budgetMs })
-    this.#reports = new PdRegionReports({ ...deps, members: this.#members })
+    this.#reports = new PdHeartbeatStream({ ...deps, members: this.#members })
   }
 
   /**
@@ -217,11 +223,11 @@ export class PdClient implements PlacementDriver {
 
   /** Fetches the current PD members. Not cached. */
   members(options?: PdCallOptions): Promise<readonly PdMember[]> {
-    return this.#retried(options, () => this.#members.list())
+    return this.#withRetries(options, () => this.#members.list())
   }
 
   clusterId(options?: PdCallOptions): Promise<ClusterId> {
-    return this.#retried(options, async () => (await this.#members.leader()).clusterId)
+    return this.#withRetries(options, async () => (await this.#members.leader()).clusterId)
   }
 
   async isBootstrapped(options?: PdCallOptions): Promise<boolean> {
@@ -239,7 +245,7 @@ export class PdClient implements PlacementDriver {
       await this.#call(pdMethods.bootstrap, { store: storeToMessage(store), region: regionToMessage(region) })
       return 'bootstrapped'
     } catch (error) {
-      if (error instanceof PdRefusedError && error.type === ErrorType.ALREADY_BOOTSTRAPPED)
+      if (error instanceof PdRejectedError && error.type === ErrorType.ALREADY_BOOTSTRAPPED)
         return 'already-bootstrapped'
       throw error
     }
@@ -281,7 +287,7 @@ export class PdClient implements PlacementDriver {
       // the error is in the response header instead of the status.
       const isUnknown =
         (error instanceof RpcStatusError && error.status === rpcStatus.unknown) ||
-        (error instanceof PdRefusedError && error.type === ErrorType.UNKNOWN)
+        (error instanceof PdRejectedError && error.type === ErrorType.UNKNOWN)
       if (!isUnknown) throw error
       const all = await this.stores({ includeTombstones: true, ...options })
       const found = all.find((store) => store.id === id)
@@ -315,7 +321,7 @@ export class PdClient implements PlacementDriver {
   /** Resolves when the heartbeat has been sent. PD does not acknowledge it. */
   async regionHeartbeat(heartbeat: RegionHeartbeat): Promise<void> {
     checkArgument('heartbeat', heartbeat, validHeartbeat)
-    return this.#retried(undefined, () => this.#reports.send(heartbeat))
+    return this.#withRetries(undefined, () => this.#reports.send(heartbeat))
   }
 
   /**
@@ -330,10 +336,10 @@ export class PdClient implements PlacementDriver {
     checkArgument('onOperator', onOperator, is.function)
     checkArgument('onRenewed', onRenewed, is.function)
     if (this.#isClosed) throw new ClosedError('PD client')
-    const reports = new PdRegionReports({ ...this.#deps, members: this.#members }, { onOperator, onRenewed })
+    const reports = new PdHeartbeatStream({ ...this.#deps, members: this.#members }, { onOperator, onRenewed })
     this.#heartbeats.add(reports)
     return {
-      report: (heartbeat) => this.#retried(undefined, () => reports.send(heartbeat)),
+      report: (heartbeat) => this.#withRetries(undefined, () => reports.send(heartbeat)),
       close: () => {
         this.#heartbeats.delete(reports)
         reports.close()
@@ -448,7 +454,7 @@ export class PdClient implements PlacementDriver {
       }
       return keyspace && { id: keyspace.keyspace?.value ?? 0, name: keyspace.name, state: stateNames[keyspace.state] }
     } catch (error) {
-      if (error instanceof PdRefusedError && error.type === ErrorType.ENTRY_NOT_FOUND) return undefined
+      if (error instanceof PdRejectedError && error.type === ErrorType.ENTRY_NOT_FOUND) return undefined
       // PD before 6.5 has no keyspace service. API V2 had only the default keyspace then.
       if (!(error instanceof RpcStatusError) || error.status !== rpcStatus.unimplemented) throw error
       return name === defaultKeyspace.name ? defaultKeyspace : undefined
@@ -463,7 +469,7 @@ export class PdClient implements PlacementDriver {
   ): Promise<Res> {
     const callOptions = {
       timeoutMs: this.#timeoutMs,
-      skipsBackoff: true,
+      skipBackoff: true,
       ...(options?.signal && { signal: options.signal }),
     }
     return this.#onLeader(options, async (leader) => {
@@ -477,7 +483,7 @@ export class PdClient implements PlacementDriver {
   /** Calls an etcd method on the PD leader. */
   #callEtcd<Req, Res>(method: MethodDefinition<Req, Res>, request: Req): Promise<Res> {
     const { rpc } = this.#deps
-    const options = { timeoutMs: this.#timeoutMs, skipsBackoff: true }
+    const options = { timeoutMs: this.#timeoutMs, skipBackoff: true }
     return this.#onLeader(undefined, async ({ address, clusterId }) => {
       // etcd requests carry no cluster ID, so a node of another cluster would serve them. This request makes such a
       // node fail first.
@@ -487,19 +493,19 @@ export class PdClient implements PlacementDriver {
   }
 
   #onLeader<T>(options: PdCallOptions | undefined, work: (leader: PdLeader) => Promise<T>): Promise<T> {
-    return this.#retried(options, async () => {
+    return this.#withRetries(options, async () => {
       const leader = await this.#members.leader()
       try {
         return await work(leader)
       } catch (error) {
-        if (isPassing(error) || error instanceof PdClusterMismatchError) this.#members.forget(leader)
+        if (isTransient(error) || error instanceof PdClusterMismatchError) this.#members.invalidateLeader(leader)
         throw error
       }
     })
   }
 
   /** Calls `work` until it succeeds, fails permanently, or exhausts the retry budget. */
-  async #retried<T>(options: PdCallOptions | undefined, work: () => Promise<T>): Promise<T> {
+  async #withRetries<T>(options: PdCallOptions | undefined, work: () => Promise<T>): Promise<T> {
     checkArgument('options', options, validCallOptions)
     const budget = new RetryBudget(this.#deps.clock, this.#deps.random, this.#budgetMs, this.#deps.keepRetrying)
     for (;;) {
@@ -507,7 +513,7 @@ export class PdClient implements PlacementDriver {
       try {
         return await work()
       } catch (error) {
-        if (options?.signal?.aborted || !isPassing(error)) throw error
+        if (options?.signal?.aborted || !isTransient(error)) throw error
         await budget.wait(this.#members.addresses, error, options?.signal)
       }
     }
@@ -516,7 +522,7 @@ export class PdClient implements PlacementDriver {
 
 function checkHeader(leader: PdLeader, header: ResponseHeader | undefined): void {
   if (header?.error !== undefined && header.error.type !== ErrorType.OK) {
-    throw new PdRefusedError(header.error.type, header.error.message)
+    throw new PdRejectedError(header.error.type, header.error.message)
   }
   if (header !== undefined && header.clusterId !== leader.clusterId) {
     throw new PdClusterMismatchError(leader.address, leader.clusterId, header.clusterId)

@@ -30,9 +30,9 @@ export function identifyCluster(
       if (2 * endpoints.filter((each) => addresses.includes(each)).length > endpoints.length) resolve(claim.clusterId)
     })
     void Promise.allSettled(queries).then((outcomes) => {
+      const errors = outcomes.flatMap((each) => (each.status === 'rejected' ? [each.reason] : []))
       const [first, second] = addressesOf.keys()
-      if (first === undefined)
-        reject(new NoPdLeaderError({ cause: outcomes.find((each) => each.status === 'rejected')?.reason }))
+      if (first === undefined) reject(new NoPdLeaderError(endpoints, errors))
       else if (second === undefined) resolve(first)
       else reject(new PdClusterMismatchError(addressesOf.get(second)![0]!, first, second))
     })

@@ -8,17 +8,31 @@ export class PdUnavailableError extends StrataError {
   /** @param cause error of the last attempt */
   constructor(endpoints: readonly string[], cause: unknown) {
     const detail = cause instanceof Error ? `: ${cause.message}` : ''
-    super(`PD is unavailable at ${endpoints.join(', ')}${detail}`, { cause })
+    const isRefused = cause instanceof NoPdLeaderError && cause.isConnectionRefused
+    super(isRefused ? cause.message : `PD is unavailable at ${endpoints.join(', ')}${detail}`, { cause })
     this.endpoints = endpoints
   }
 }
 
 /** No PD member reported a leader: an election is in progress, or no member is reachable. */
 export class NoPdLeaderError extends RpcStatusError {
-  constructor(options?: ErrorOptions) {
-    const detail = options?.cause instanceof Error ? ` (last error: ${options.cause.message})` : ''
-    super(rpcStatus.unavailable, `no PD leader found${detail}`, options)
+  /** True if nothing listens at any of the addresses. */
+  readonly isConnectionRefused: boolean
+  /** @param errors one for each of the `addresses` whose request failed */
+  constructor(addresses: readonly string[], errors: readonly Error[]) {
+    const isRefused = errors.length === addresses.length && errors.every(isConnectionRefused)
+    const reasons = errors.map(({ message }) => message)
+    if (errors.length < addresses.length) reasons.unshift('PD has no leader')
+    const message = isRefused
+      ? `cannot connect to PD at ${addresses.join(', ')}: connection refused`
+      : reasons.join('; ')
+    super(rpcStatus.unavailable, message, { cause: errors.at(-1) })
+    this.isConnectionRefused = isRefused
   }
+}
+
+function isConnectionRefused({ cause }: Error): boolean {
+  return (cause as NodeJS.ErrnoException | undefined)?.code === 'ECONNREFUSED'
 }
 
 /** The response came from another cluster's PD: the address was reassigned, or the data was wiped. */
@@ -36,8 +50,8 @@ export class PdClusterMismatchError extends StrataError {
 }
 
 /** PD rejected the request, for example because the cluster is not bootstrapped or the store was removed. */
-export class PdRefusedError extends StrataError {
-  readonly code = 'PD_CLIENT_REFUSED'
+export class PdRejectedError extends StrataError {
+  readonly code = 'PD_CLIENT_REJECTED'
   readonly type: ErrorType
   constructor(type: ErrorType, message: string) {
     super(message)

@@ -10,7 +10,7 @@ import {
 import { pdMethods } from '@stratakv/proto'
 import { type GetMembersResponse, type Member, RequestHeader } from '@stratakv/proto/pdpb'
 import { identifyCluster } from './pd-cluster-id.ts'
-import { NoPdLeaderError, PdClusterMismatchError, PdRefusedError } from './pd-errors.ts'
+import { NoPdLeaderError, PdClusterMismatchError, PdRejectedError, PdUnavailableError } from './pd-errors.ts'
 
 /** A member of the PD cluster. */
 export interface PdMember {
@@ -27,6 +27,13 @@ export interface PdLeader {
   readonly clusterId: ClusterId
 }
 
+interface PdMembersOptions {
+  readonly endpoints: readonly string[]
+  readonly timeoutMs: number
+  readonly clusterId?: ClusterId | undefined
+  readonly failFast?: boolean | undefined
+}
+
 export interface PdMembersDeps {
   readonly rpc: Rpc
   readonly clock: Clock
@@ -35,12 +42,12 @@ export interface PdMembersDeps {
 }
 
 /** If a member has not responded within this time, the next one is queried concurrently. */
-const patienceMs = 100
+const hedgeDelayMs = 100
 /**
  * After a failed leader search, no new one starts for this long, however many callers there are. This limits a client
  * to 20 searches per second during an election.
  */
-const askAgainMs = 50
+const minSearchIntervalMs = 50
 /** Interval of member list refreshes. Waiting for a failure is too late: by then all known members may have been replaced. */
 const refreshIntervalMs = 5000
 
@@ -52,7 +59,8 @@ export class PdMembers {
   readonly #deps: PdMembersDeps
   readonly #seeds: readonly string[]
   readonly #timeoutMs: number
-  readonly #followers = new Set<(leader: PdLeader) => void>()
+  readonly #failFast: boolean
+  readonly #listeners = new Set<(leader: PdLeader) => void>()
   /** Addresses whose last response came from another cluster. */
   readonly #foreign = new Set<string>()
   #clusterId: ClusterId | undefined
@@ -61,13 +69,14 @@ export class PdMembers {
   #failed: string | undefined
   #members: readonly PdMember[] = []
   /** The member that responded last. It is queried first. */
-  #answering: string | undefined
-  #asking: Promise<PdLeader> | undefined
+  #lastResponder: string | undefined
+  #pendingSearch: Promise<PdLeader> | undefined
   #lastSearch: { readonly endedAt: Instant; readonly error: unknown } | undefined
   #refreshTimer: Timer | undefined
   #isClosed = false
 
-  constructor(deps: PdMembersDeps, endpoints: readonly string[], timeoutMs: number, clusterId?: ClusterId) {
+  constructor(deps: PdMembersDeps, { endpoints, timeoutMs, clusterId, failFast = false }: PdMembersOptions) {
+    this.#failFast = failFast
     this.#deps = deps
     this.#seeds = [...new Set(endpoints.map(addressOf))]
     this.#clusterId = clusterId
@@ -88,32 +97,33 @@ export class PdMembers {
   leader(): PdLeader | Promise<PdLeader> {
     if (this.#leader !== undefined) return this.#leader
     const last = this.#lastSearch
-    if (last !== undefined && this.#deps.clock.now() - last.endedAt < askAgainMs) return Promise.reject(last.error)
-    return this.#ask()
+    if (last !== undefined && this.#deps.clock.now() - last.endedAt < minSearchIntervalMs)
+      return Promise.reject(last.error)
+    return this.#refresh()
   }
 
   /** Invalidates a leader after a failed request. The next call searches for the leader again. */
-  forget(leader: PdLeader): void {
+  invalidateLeader(leader: PdLeader): void {
     if (this.#leader !== leader) return
     this.#leader = undefined
     this.#failed = leader.address
   }
 
   /** Calls `notify` when the leader changes. Returns a function that unsubscribes. */
-  follow(notify: (leader: PdLeader) => void): () => void {
-    this.#followers.add(notify)
-    return () => this.#followers.delete(notify)
+  onLeaderChange(notify: (leader: PdLeader) => void): () => void {
+    this.#listeners.add(notify)
+    return () => this.#listeners.delete(notify)
   }
 
   /** Checks whether an unresponsive `leader` is still the leader, and notifies the listeners if it has changed. */
-  doubt(leader: PdLeader): void {
-    if (this.#leader !== leader || this.#asking !== undefined) return
+  recheckLeader(leader: PdLeader): void {
+    if (this.#leader !== leader || this.#pendingSearch !== undefined) return
     // If the check fails, the caller keeps waiting for the current leader.
-    this.#ask(leader.address).catch(() => {})
+    this.#refresh(leader.address).catch(() => {})
   }
 
   async list(): Promise<readonly PdMember[]> {
-    await this.#ask()
+    await this.#refresh()
     return this.#members
   }
 
@@ -127,31 +137,34 @@ export class PdMembers {
     this.#refreshTimer ??= this.#deps.clock.after(refreshIntervalMs, () => {
       this.#refreshTimer = undefined
       // A follower's list may lag.
-      this.#answering = this.#leader?.address ?? this.#answering
-      this.#ask().catch((error) => {
+      this.#lastResponder = this.#leader?.address ?? this.#lastResponder
+      this.#refresh().catch((error) => {
         if (!(error instanceof ClosedError)) this.#scheduleRefresh()
       })
     })
   }
 
   /** @param failed a suspect leader, accepted only if it reports itself as the leader */
-  #ask(failed = this.#failed): Promise<PdLeader> {
-    this.#asking ??= this.#search(failed)
+  #refresh(failed = this.#failed): Promise<PdLeader> {
+    this.#pendingSearch ??= this.#search(failed)
       .then(
         (leader) => {
           this.#lastSearch = undefined
           this.#scheduleRefresh()
           return leader
         },
-        (error) => {
+        (cause) => {
+          const isRefused = cause instanceof NoPdLeaderError && cause.isConnectionRefused
+          const isFinal = isRefused && this.#failFast && this.#members.length === 0
+          const error = isFinal ? new PdUnavailableError(this.#seeds, cause) : cause
           this.#lastSearch = { endedAt: this.#deps.clock.now(), error }
           throw error
         },
       )
       .finally(() => {
-        this.#asking = undefined
+        this.#pendingSearch = undefined
       })
-    return this.#asking
+    return this.#pendingSearch
   }
 
   #identify(): Promise<ClusterId> {
@@ -159,7 +172,7 @@ export class PdMembers {
       const { header, members, leader } = await this.#getMembers(address)
       if (!header?.clusterId) return undefined
       const urls = leader === undefined ? [] : members.flatMap(({ clientUrls }) => clientUrls)
-      if (leader !== undefined) this.#answering ??= address
+      if (leader !== undefined) this.#lastResponder ??= address
       return { clusterId: header.clusterId, members: urls.map(addressOf) }
     })
   }
@@ -168,73 +181,77 @@ export class PdMembers {
   async #search(failed: string | undefined): Promise<PdLeader> {
     if (this.#seeds.length > 1) this.#clusterId ??= await this.#identify()
     return new Promise((resolve, reject) => {
-      const asked = new Set<string>()
-      let openCount = 0
+      const queried = new Set<string>()
+      let inFlightCount = 0
       let foreignCount = 0
-      let lastError: unknown
-      let isOver = false
-      let patience: Timer | undefined
-      const end = (tell: () => void) => {
-        isOver = true
-        patience?.cancel()
-        tell()
+      const errors: Error[] = []
+      let isFinished = false
+      let hedgeTimer: Timer | undefined
+      const end = (settle: () => void) => {
+        isFinished = true
+        hedgeTimer?.cancel()
+        settle()
       }
-      const askNext = () => {
-        patience?.cancel()
-        const address = this.#inOrder(failed).find((each) => !asked.has(each))
+      const queryNext = () => {
+        hedgeTimer?.cancel()
+        const address = this.#inOrder(failed).find((each) => !queried.has(each))
         if (address === undefined) {
-          if (openCount === 0) end(() => reject(new NoPdLeaderError({ cause: lastError })))
+          if (inFlightCount === 0) end(() => reject(new NoPdLeaderError([...queried], errors)))
           return
         }
-        asked.add(address)
-        openCount++
-        patience = this.#deps.clock.after(patienceMs, askNext)
-        this.#askMember(address, failed, () => isOver).then(
+        queried.add(address)
+        inFlightCount++
+        hedgeTimer = this.#deps.clock.after(hedgeDelayMs, queryNext)
+        this.#queryMember(address, failed, () => isFinished).then(
           (leader) => {
-            openCount--
-            if (isOver) return
-            if (leader === undefined) askNext()
+            inFlightCount--
+            if (isFinished) return
+            if (leader === undefined) queryNext()
             else end(() => resolve(leader))
           },
           (error) => {
-            openCount--
-            if (isOver) return
-            lastError = error
+            inFlightCount--
+            if (isFinished) return
+            errors.push(error)
             const isSkipped = error instanceof PdClusterMismatchError && ++foreignCount < this.addresses.length
-            if (isSkipped || error instanceof RpcStatusError || error instanceof PdRefusedError) askNext()
+            if (isSkipped || error instanceof RpcStatusError || error instanceof PdRejectedError) queryNext()
             else end(() => reject(error))
           },
         )
       }
-      askNext()
+      queryNext()
     })
   }
 
   /** Orders the addresses: the last responder first, and the failed leader last. */
   #inOrder(failed: string | undefined): readonly string[] {
-    const rank = (address: string) => (address === failed ? 2 : address === this.#answering ? 0 : 1)
+    const rank = (address: string) => (address === failed ? 2 : address === this.#lastResponder ? 0 : 1)
     return this.addresses.toSorted((left, right) => rank(left) - rank(right))
   }
 
   async #getMembers(address: string): Promise<GetMembersResponse> {
     const header = RequestHeader.create({ clusterId: this.#clusterId ?? 0n })
-    const options = { timeoutMs: this.#timeoutMs, skipsBackoff: true }
+    const options = { timeoutMs: this.#timeoutMs, skipBackoff: true }
     return this.#deps.rpc.unary(address, pdMethods.getMembers, { header }, options)
   }
 
-  async #askMember(address: string, failed: string | undefined, isOver: () => boolean): Promise<PdLeader | undefined> {
+  async #queryMember(
+    address: string,
+    failed: string | undefined,
+    isFinished: () => boolean,
+  ): Promise<PdLeader | undefined> {
     const reply = await this.#getMembers(address)
     // A late response may name a former leader.
-    if (isOver()) return undefined
-    return this.#learn(address, reply, failed)
+    if (isFinished()) return undefined
+    return this.#handleResponse(address, reply, failed)
   }
 
-  #learn(
+  #handleResponse(
     address: string,
     { header, members, leader }: GetMembersResponse,
     failed: string | undefined,
   ): PdLeader | undefined {
-    if (header?.error !== undefined) throw new PdRefusedError(header.error.type, header.error.message)
+    if (header?.error !== undefined) throw new PdRejectedError(header.error.type, header.error.message)
     const clusterId = header?.clusterId ?? 0n
     // A member that has just started does not know its cluster yet.
     if (clusterId === 0n) return undefined
@@ -245,7 +262,7 @@ export class PdMembers {
       throw error
     }
     this.#foreign.delete(address)
-    this.#answering = address
+    this.#lastResponder = address
     this.#clusterId = clusterId
     const leaderUrl = leader?.clientUrls[0]
     // Without a leader the list may be stale, as on a removed member. It is still better than none.
@@ -253,8 +270,8 @@ export class PdMembers {
       this.#members = members.map((member) => toMember(member, leader?.memberId))
     if (leader === undefined || leaderUrl === undefined) return undefined
     const found = addressOf(leaderUrl)
-    const saysItself = leader.clientUrls.some((url) => addressOf(url) === address)
-    if (found === failed && !saysItself) return undefined
+    const isSelfReported = leader.clientUrls.some((url) => addressOf(url) === address)
+    if (found === failed && !isSelfReported) return undefined
     return this.#adopt(found, clusterId)
   }
 
@@ -264,7 +281,7 @@ export class PdMembers {
     if (this.#leader?.address === address) return this.#leader
     const leader = { address, clusterId }
     this.#leader = leader
-    for (const notify of [...this.#followers]) notify(leader)
+    for (const notify of [...this.#listeners]) notify(leader)
     return leader
   }
 }
@@ -274,6 +291,6 @@ function toMember({ name, memberId, clientUrls }: Member, leaderId: bigint | und
 }
 
 /** `host:port` of an endpoint that may be a URL. The scheme is dropped: the `Rpc` decides whether calls are encrypted. */
-export function addressOf(endpoint: string): string {
+function addressOf(endpoint: string): string {
   return endpoint.replace(/^[a-z]+:\/\//, '').replace(/\/.*$/, '')
 }

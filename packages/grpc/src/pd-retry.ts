@@ -1,4 +1,4 @@
-import { type Clock, fraction, type Instant, type Random, RpcStatusError, rpcStatus } from '@stratakv/core'
+import { type Clock, type Instant, type Random, RpcStatusError, randomFraction, rpcStatus } from '@stratakv/core'
 import { NoPdLeaderError, PdUnavailableError } from './pd-errors.ts'
 
 const minWaitMs = 50
@@ -10,7 +10,7 @@ const maxElectionWaitMs = 100
  * Whether a retry, possibly on another member, may succeed: the member was unreachable, timed out, or is not the
  * leader.
  */
-export function isPassing(error: unknown): boolean {
+export function isTransient(error: unknown): boolean {
   if (!(error instanceof RpcStatusError)) return false
   const { status } = error
   // PD's status for a wrong cluster ID: a node of another cluster has taken over the leader's address.
@@ -18,7 +18,7 @@ export function isPassing(error: unknown): boolean {
   return status === rpcStatus.unavailable || status === rpcStatus.deadlineExceeded || status === rpcStatus.cancelled
 }
 
-export function callerGaveUp(signal: AbortSignal | undefined): RpcStatusError {
+export function callerAbortedError(signal: AbortSignal | undefined): RpcStatusError {
   return new RpcStatusError(rpcStatus.cancelled, 'the call was canceled by the caller', { cause: signal?.reason })
 }
 
@@ -45,17 +45,17 @@ export class RetryBudget {
    * the caller aborts
    */
   async wait(endpoints: readonly string[], cause: unknown, signal?: AbortSignal): Promise<void> {
-    const longestMs = cause instanceof NoPdLeaderError ? maxElectionWaitMs : maxWaitMs
-    const growing = Math.min(longestMs, minWaitMs * 2 ** Math.max(0, this.#retryCount - 1))
+    const capMs = cause instanceof NoPdLeaderError ? maxElectionWaitMs : maxWaitMs
+    const backoffMs = Math.min(capMs, minWaitMs * 2 ** Math.max(0, this.#retryCount - 1))
     // Jitter half of the wait, so that a cluster's clients do not all retry at once.
-    const waitMs = this.#retryCount === 0 ? 0 : growing * (0.5 + fraction(this.#random) / 2)
+    const waitMs = this.#retryCount === 0 ? 0 : backoffMs * (0.5 + randomFraction(this.#random) / 2)
     this.#retryCount++
     if (this.#clock.now() + waitMs >= this.#endsAt) {
       const error = new PdUnavailableError(endpoints, cause)
       if (!this.#keepRetrying(error)) throw error
     }
     if (waitMs > 0) await pause(this.#clock, waitMs, signal)
-    if (signal?.aborted) throw callerGaveUp(signal)
+    if (signal?.aborted) throw callerAbortedError(signal)
   }
 }
 

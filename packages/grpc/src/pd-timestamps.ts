@@ -16,7 +16,7 @@ import { pdMethods } from '@stratakv/proto'
 import { RequestHeader, type TsoRequest, type TsoResponse } from '@stratakv/proto/pdpb'
 import { PdBusyError, PdCountError, PdProtocolError, PdUnavailableError } from './pd-errors.ts'
 import type { PdLeader, PdMembers } from './pd-members.ts'
-import { callerGaveUp, isPassing, RetryBudget } from './pd-retry.ts'
+import { callerAbortedError, isTransient, RetryBudget } from './pd-retry.ts'
 
 /** Maximum number of waiting callers. Further ones are rejected with PdBusyError. */
 const maxWaiting = 100_000
@@ -30,7 +30,7 @@ const maxInFlight = 4
 /** Maximum timestamps per caller. They must all fit in one physical millisecond. */
 const maxCount = logicalCount - 1
 /** How often pending requests are checked. A request older than this triggers a leader check. */
-const watchMs = 250
+const checkIntervalMs = 250
 
 interface Waiter {
   readonly count: number
@@ -38,7 +38,7 @@ interface Waiter {
   readonly resolve: (last: Timestamp) => void
   readonly reject: (error: unknown) => void
   /** Removes the listener from the caller's signal, which may be long-lived and shared by many calls. */
-  readonly leave: (() => void) | undefined
+  readonly removeListener: (() => void) | undefined
   /** Whether the caller has a result or has aborted. */
   isSettled: boolean
 }
@@ -72,13 +72,13 @@ export interface PdTimestampsOptions {
 export class PdTimestamps {
   readonly #deps: PdTimestampsDeps
   readonly #options: PdTimestampsOptions
-  readonly #unfollow: () => void
+  readonly #unsubscribe: () => void
   #waiting: Waiter[] = []
   #inFlight: Batch[] = []
   #stream: { readonly call: RpcCallStream<TsoRequest, TsoResponse>; readonly leader: PdLeader } | undefined
   #isConnecting = false
   #isFlushScheduled = false
-  #watch: Timer | undefined
+  #checkTimer: Timer | undefined
   /** Backoff between attempts to open a stream. Reset by every response. */
   #retries: RetryBudget | undefined
   #lastError: unknown
@@ -88,9 +88,10 @@ export class PdTimestamps {
   constructor(deps: PdTimestampsDeps, options: PdTimestampsOptions) {
     this.#deps = deps
     this.#options = options
-    this.#unfollow = deps.members.follow((leader) => {
+    this.#unsubscribe = deps.members.onLeaderChange((leader) => {
       // A partitioned or paused leader may keep its stream open for a long time.
-      if (this.#stream !== undefined && this.#stream.leader !== leader) this.#failed(replaced(this.#stream.leader))
+      if (this.#stream !== undefined && this.#stream.leader !== leader)
+        this.#onFailure(leaderChangedError(this.#stream.leader))
     })
   }
 
@@ -100,19 +101,19 @@ export class PdTimestamps {
     if (!Number.isInteger(count) || count < 1 || count > maxCount) {
       return Promise.reject(new PdCountError('timestamps', count, maxCount))
     }
-    if (signal?.aborted) return Promise.reject(callerGaveUp(signal))
+    if (signal?.aborted) return Promise.reject(callerAbortedError(signal))
     if (this.#waiting.length >= maxWaiting) return Promise.reject(new PdBusyError(maxWaiting))
     return new Promise((resolve, reject) => {
-      const giveUp = () => settle(waiter, () => reject(callerGaveUp(signal)))
+      const abort = () => settle(waiter, () => reject(callerAbortedError(signal)))
       const waiter: Waiter = {
         count,
         expiresAt: this.#deps.clock.now() + this.#options.budgetMs,
         resolve,
         reject,
-        leave: signal && (() => signal.removeEventListener('abort', giveUp)),
+        removeListener: signal && (() => signal.removeEventListener('abort', abort)),
         isSettled: false,
       }
-      signal?.addEventListener('abort', giveUp)
+      signal?.addEventListener('abort', abort)
       this.#waiting.push(waiter)
       this.#schedule()
     })
@@ -120,10 +121,10 @@ export class PdTimestamps {
 
   close(): void {
     this.#isClosed = true
-    this.#unfollow()
+    this.#unsubscribe()
     this.#rejectAll(new ClosedError('PD client'))
-    this.#watch?.cancel()
-    this.#watch = undefined
+    this.#checkTimer?.cancel()
+    this.#checkTimer = undefined
     this.#stream?.call.cancel()
     this.#stream = undefined
   }
@@ -139,7 +140,7 @@ export class PdTimestamps {
 
   #flush(): void {
     if (this.#isClosed || this.#waiting.length === 0) return
-    this.#startWatch()
+    this.#scheduleCheck()
     if (this.#stream === undefined) {
       this.#connect()
       return
@@ -182,9 +183,9 @@ export class PdTimestamps {
       }
       leader = await members.leader()
       if (this.#isClosed) return
-      this.#adopt(rpc.stream(leader.address, pdMethods.tso, { skipsBackoff: true }), leader)
+      this.#adopt(rpc.stream(leader.address, pdMethods.tso, { skipBackoff: true }), leader)
     } catch (error) {
-      this.#failed(error, leader)
+      this.#onFailure(error, leader)
     } finally {
       this.#isConnecting = false
       this.#schedule()
@@ -195,27 +196,29 @@ export class PdTimestamps {
     this.#stream = { call, leader }
     const isCurrent = () => this.#stream?.call === call
     call.onMessage((reply) => {
-      if (isCurrent()) this.#answer(reply)
+      if (isCurrent()) this.#onResponse(reply)
     })
     call.onEnd((error) => {
-      if (isCurrent()) this.#failed(error ?? new PdProtocolError('PD closed the TSO stream'), leader)
+      if (isCurrent()) this.#onFailure(error ?? new PdProtocolError('PD closed the TSO stream'), leader)
     })
   }
 
-  #answer({ header, count, timestamp }: TsoResponse): void {
+  #onResponse({ header, count, timestamp }: TsoResponse): void {
     const batch = this.#inFlight.shift()
     if (batch === undefined || header?.error !== undefined || timestamp === undefined || count !== batch.count) {
       if (batch !== undefined) this.#inFlight.unshift(batch)
-      this.#failed(new PdProtocolError(header?.error?.message ?? 'TSO response does not match its request'))
+      this.#onFailure(new PdProtocolError(header?.error?.message ?? 'TSO response does not match its request'))
       return
     }
     const last = composeTimestamp(timestamp.physical, timestamp.logical)
     let next = last - BigInt(count)
     if (next < this.#greatest) {
       // A timestamp from the past could undo later commits, so the callers get an error instead.
-      const error = new PdProtocolError(`timestamps went backward: received ${count} ending at ${last} after ${this.#greatest}`)
+      const error = new PdProtocolError(
+        `timestamps went backward: received ${count} ending at ${last} after ${this.#greatest}`,
+      )
       for (const waiter of batch.waiters) settle(waiter, () => waiter.reject(error))
-      this.#failed(error)
+      this.#onFailure(error)
       return
     }
     this.#greatest = last
@@ -233,15 +236,15 @@ export class PdTimestamps {
    * Abandons the stream or the attempt to open one. Waiting callers are kept for the next stream unless the error is
    * permanent.
    */
-  #failed(error: unknown, leader: PdLeader | undefined = this.#stream?.leader): void {
+  #onFailure(error: unknown, leader: PdLeader | undefined = this.#stream?.leader): void {
     this.#stream?.call.cancel()
     this.#stream = undefined
     this.#lastError = error
-    if (leader !== undefined) this.#deps.members.forget(leader)
+    if (leader !== undefined) this.#deps.members.invalidateLeader(leader)
     // Requeue the in-flight callers at the front, in their original order.
     this.#waiting = [...this.#inFlight.flatMap(({ waiters }) => waiters), ...this.#waiting]
     this.#inFlight = []
-    if (!isPassing(error) && !isOfThisStream(error)) this.#rejectAll(error)
+    if (!isTransient(error) && !isStreamError(error)) this.#rejectAll(error)
     this.#schedule()
   }
 
@@ -253,11 +256,11 @@ export class PdTimestamps {
   }
 
   /** Uses one timer for all waiting callers, because a timer each would cost more than the timestamp. */
-  #startWatch(): void {
-    this.#watch ??= this.#deps.clock.after(watchMs, () => {
-      this.#watch = undefined
+  #scheduleCheck(): void {
+    this.#checkTimer ??= this.#deps.clock.after(checkIntervalMs, () => {
+      this.#checkTimer = undefined
       this.#expire()
-      if (this.#waiting.length > 0 || this.#inFlight.length > 0) this.#startWatch()
+      if (this.#waiting.length > 0 || this.#inFlight.length > 0) this.#scheduleCheck()
     })
   }
 
@@ -265,9 +268,9 @@ export class PdTimestamps {
     const now = this.#deps.clock.now()
     const oldest = this.#inFlight[0]
     if (oldest !== undefined && now - oldest.sentAt >= this.#options.timeoutMs) {
-      this.#failed(new PdProtocolError(`TSO request timed out after ${this.#options.timeoutMs} ms`))
-    } else if (oldest !== undefined && now - oldest.sentAt >= watchMs && this.#stream !== undefined) {
-      this.#deps.members.doubt(this.#stream.leader)
+      this.#onFailure(new PdProtocolError(`TSO request timed out after ${this.#options.timeoutMs} ms`))
+    } else if (oldest !== undefined && now - oldest.sentAt >= checkIntervalMs && this.#stream !== undefined) {
+      this.#deps.members.recheckLeader(this.#stream.leader)
     }
     for (const waiter of this.#waiting) {
       if (now < waiter.expiresAt) continue
@@ -278,25 +281,25 @@ export class PdTimestamps {
   }
 }
 
-function replaced({ address }: PdLeader): RpcStatusError {
+function leaderChangedError({ address }: PdLeader): RpcStatusError {
   return new RpcStatusError(rpcStatus.unavailable, `PD leader changed: ${address} is no longer the leader`)
 }
 
-const passingStatuses: ReadonlySet<number> = new Set([
+const transientStatuses: ReadonlySet<number> = new Set([
   rpcStatus.unknown,
   rpcStatus.resourceExhausted,
   rpcStatus.internal,
 ])
 
 /** True for errors after which a new stream may work. For example, an allocator that is still loading ends streams with UNKNOWN. */
-function isOfThisStream(error: unknown): boolean {
+function isStreamError(error: unknown): boolean {
   if (error instanceof PdProtocolError) return true
-  return error instanceof RpcStatusError && passingStatuses.has(error.status)
+  return error instanceof RpcStatusError && transientStatuses.has(error.status)
 }
 
-function settle(waiter: Waiter, tell: () => void): void {
+function settle(waiter: Waiter, complete: () => void): void {
   if (waiter.isSettled) return
   waiter.isSettled = true
-  waiter.leave?.()
-  tell()
+  waiter.removeListener?.()
+  complete()
 }

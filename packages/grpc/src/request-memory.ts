@@ -17,7 +17,7 @@ const freeFactor = 4
 const maxUploadMs = 10_000
 
 /** The smallest limit under which the largest allowed request is admitted on an idle server. */
-export function maxDefaultRequestBytes(maxReceiveBytes: number): number {
+export function defaultMaxRequestBytes(maxReceiveBytes: number): number {
   return (maxReceiveBytes + maxMessageFields * objectBytes) * (1 + 1 / freeFactor)
 }
 

@@ -2,9 +2,9 @@ import { createServer as createHttpServer, type RequestListener } from 'node:htt
 import type { Socket } from 'node:net'
 import { ByteQuota, type Clock, checkArgument, is, type MethodBinding, MiB } from '@stratakv/core'
 import { ActiveCalls } from './active-calls.ts'
-import { CallTurns } from './call-turns.ts'
+import { CallScheduler } from './call-scheduler.ts'
 import { methodRoutes } from './method-routes.ts'
-import { maxDefaultRequestBytes, RequestMemory } from './request-memory.ts'
+import { defaultMaxRequestBytes, RequestMemory } from './request-memory.ts'
 import type { ReportUnexpected } from './server-call.ts'
 import { ServerConnection } from './server-connection.ts'
 import type { ServerSecurity } from './server-security.ts'
@@ -24,7 +24,7 @@ export interface RpcServerDeps {
    * must authorize them itself; see `ServerSecurity.commonNames`. gRPC always requires a certificate. Default: false,
    * which rejects such clients during the handshake.
    */
-  readonly http1AdmitsStrangers?: boolean | undefined
+  readonly http1AllowsUnauthenticated?: boolean | undefined
   /** Called when a handler throws anything but RpcStatusError, which is a bug. The caller gets INTERNAL. */
   readonly onUnexpectedError: ReportUnexpected
 }
@@ -59,7 +59,7 @@ const validDeps = is.object<RpcServerDeps>({
   methods: is.arrayOf(is.having({ method: is.having({ path: is.string }) })),
   http1: is.optional(is.function),
   security: is.optional(is.implementing('ServerSecurity', 'commonNames')),
-  http1AdmitsStrangers: is.optional(is.boolean),
+  http1AllowsUnauthenticated: is.optional(is.boolean),
   onUnexpectedError: is.function,
 })
 
@@ -113,11 +113,11 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
     options.unreadReplies ?? { total: new ByteQuota(maxUnreadBytes), maxConnectionBytes: maxUnreadConnectionBytes },
   )
   const { clock, http1: onHttp1, onUnexpectedError: report } = deps
-  const turns = new CallTurns((run) => void setImmediate(run))
+  const scheduler = new CallScheduler((run) => void setImmediate(run))
   const { maxReceiveBytes } = options
   const active = new ActiveCalls()
-  const requests = new RequestMemory(clock, options.maxRequestBytes ?? maxDefaultRequestBytes(maxReceiveBytes))
-  const serve = methodRoutes(deps.methods, { clock, active, turns, unread, requests, maxReceiveBytes, report })
+  const requests = new RequestMemory(clock, options.maxRequestBytes ?? defaultMaxRequestBytes(maxReceiveBytes))
+  const serve = methodRoutes(deps.methods, { clock, active, scheduler, unread, requests, maxReceiveBytes, report })
   const connections = new Set<ServerConnection>()
   let closing: Promise<void> | undefined
   const http1 = createHttpServer(onHttp1)
@@ -141,12 +141,12 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
     },
     ...(onHttp1 && { http1: (socket: Socket) => void http1.emit('connection', socket) }),
   })
-  const endWatch = closeStuckReaders(clock, unread, port)
+  const stopChecks = closeStuckReaders(clock, unread, port)
   const close = async (graceMs: number) => {
-    endWatch()
+    stopChecks()
     await port.stopListening()
-    const drained = graceMs > 0 ? [...[...connections].map((connection) => connection.leave()), active.drain()] : []
-    await atMost(clock, graceMs, Promise.all(drained))
+    const drained = graceMs > 0 ? [...[...connections].map((connection) => connection.goAway()), active.drain()] : []
+    await withTimeout(clock, graceMs, Promise.all(drained))
     await port.destroyConnections()
     http1.close()
   }
@@ -170,7 +170,7 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
 }
 
 /** Resolves with `work`, or when `limitMs` have passed. */
-function atMost(clock: Clock, limitMs: number, work: Promise<unknown>): Promise<void> {
+function withTimeout(clock: Clock, limitMs: number, work: Promise<unknown>): Promise<void> {
   return new Promise((resolve) => {
     const timer = clock.after(limitMs, resolve)
     work.then(() => {

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net'
 import { createServer, type SecureContextOptions, type TLSSocket } from 'node:tls'
 import type { ServerSecurity } from './server-security.ts'
 
-const handshakeMs = 10_000
+const handshakeTimeoutMs = 10_000
 
 /** Encrypts incoming connections. */
 export interface SecurePort {
@@ -22,44 +22,44 @@ export interface SecurePortOptions {
    * If true, clients without an accepted certificate are also passed to `ready`. Check `admitsGrpc` before serving them
    * gRPC.
    */
-  readonly admitsStrangers: boolean
+  readonly allowsUnauthenticated: boolean
 }
 
-/** @param ready receives each TLS connection of an authenticated client, or of any client with `admitsStrangers` */
+/** @param ready receives each TLS connection of an authenticated client, or of any client with `allowsUnauthenticated` */
 export function securePort(
   security: ServerSecurity,
-  { servesHttp1, admitsStrangers }: SecurePortOptions,
+  { servesHttp1, allowsUnauthenticated }: SecurePortOptions,
   ready: (socket: TLSSocket) => void,
 ): SecurePort {
   let material: SecureContextOptions | undefined
   const protocolOrder = servesHttp1 ? ['http/1.1', 'h2'] : ['h2']
   // This server never listens: `accept` hands it each connection after checking the certificate files.
   const server = createServer({
-    handshakeTimeout: handshakeMs,
-    requestCert: security.asksForCertificates,
-    rejectUnauthorized: security.asksForCertificates && !admitsStrangers,
+    handshakeTimeout: handshakeTimeoutMs,
+    requestCert: security.requiresClientCertificate,
+    rejectUnauthorized: security.requiresClientCertificate && !allowsUnauthenticated,
     ALPNCallback: ({ protocols }) => protocolOrder.find((protocol) => protocols.includes(protocol)),
   })
-  const refuse = (socket: Socket, reason: string) => {
+  const reject = (socket: Socket, reason: string) => {
     // Node may have destroyed the socket already, and then no longer knows its address.
     const { remoteAddress, remotePort } = socket
-    security.refused(remoteAddress === undefined ? 'a client' : `${remoteAddress}:${remotePort}`, reason)
+    security.reportRejected(remoteAddress === undefined ? 'a client' : `${remoteAddress}:${remotePort}`, reason)
     socket.destroy()
   }
   const admits = (socket: TLSSocket) => {
-    const objection = security.objection(socket)
-    if (objection !== undefined) refuse(socket, objection)
-    return objection === undefined
+    const rejectionReason = security.rejectionReason(socket)
+    if (rejectionReason !== undefined) reject(socket, rejectionReason)
+    return rejectionReason === undefined
   }
   server.on('secureConnection', (socket) => {
-    if (admitsStrangers || admits(socket)) ready(socket)
+    if (allowsUnauthenticated || admits(socket)) ready(socket)
   })
   // When a client's certificate is not accepted, `error` only says that the connection is gone.
   server.on('tlsClientError', (error, socket) => {
     const { authorizationError } = socket
     // OpenSSL's description of the error, without the position in its source files.
     const { reason } = error as { reason?: string }
-    refuse(
+    reject(
       socket,
       authorizationError ? `client certificate rejected: ${authorizationError}` : (reason ?? error.message),
     )
@@ -74,6 +74,6 @@ export function securePort(
       }
       server.emit('connection', socket)
     },
-    admitsGrpc: (socket) => !admitsStrangers || admits(socket as TLSSocket),
+    admitsGrpc: (socket) => !allowsUnauthenticated || admits(socket as TLSSocket),
   }
 }

@@ -11,8 +11,8 @@ import {
   TooManyFieldsError,
 } from '@stratakv/core'
 import type { ActiveCalls } from './active-calls.ts'
+import type { CallScheduler } from './call-scheduler.ts'
 import { type Outcome, trailersOf } from './call-status.ts'
-import type { CallTurns } from './call-turns.ts'
 import { acceptedEncodings, decompressorOf } from './message-compression.ts'
 import { FrameReader, frameMessage } from './message-frames.ts'
 import { objectBytes, type RequestMemory, type Upload } from './request-memory.ts'
@@ -25,7 +25,7 @@ export type ReportUnexpected = (path: string, error: unknown) => void
 export interface ServerContext {
   readonly clock: Clock
   readonly active: ActiveCalls
-  readonly turns: CallTurns
+  readonly scheduler: CallScheduler
   readonly unread: UnreadReplies
   readonly requests: RequestMemory
   /** A larger request ends its call. */
@@ -41,7 +41,7 @@ export interface IncomingCall {
   readonly peer: string
 }
 
-const answerHeaders: OutgoingHttpHeaders = {
+const responseHeaders: OutgoingHttpHeaders = {
   ':status': 200,
   'content-type': 'application/grpc',
   'grpc-accept-encoding': acceptedEncodings,
@@ -110,7 +110,7 @@ export abstract class ServerCall implements RpcCall, Upload {
       this.#setHeld(0)
       stream.sendTrailers(trailersOf(this.#outcome ?? 'ok'))
     })
-    stream.on('close', () => this.#leave())
+    stream.on('close', () => this.#onStreamClosed())
     const timeout = this.#headers['grpc-timeout']
     if (timeout !== undefined) this.#startDeadline(String(timeout))
   }
@@ -138,7 +138,7 @@ export abstract class ServerCall implements RpcCall, Upload {
   }
 
   /** Whether the outcome is final. Later messages are dropped. */
-  protected get isOver(): boolean {
+  protected get isFinished(): boolean {
     return this.#outcome !== undefined
   }
 
@@ -149,7 +149,7 @@ export abstract class ServerCall implements RpcCall, Upload {
 
   /** Whether the client must read pending replies before it gets more. */
   protected get isOverLimit(): boolean {
-    return this.context.unread.isOver(this.peer)
+    return this.context.unread.isOverLimit(this.peer)
   }
 
   evict(error: RpcStatusError): void {
@@ -244,7 +244,7 @@ export abstract class ServerCall implements RpcCall, Upload {
   }
 
   /** Sends a message. `onConsumed` is called when the client has read it. */
-  protected send(message: unknown, taken?: () => void): void {
+  protected send(message: unknown, onConsumed?: () => void): void {
     if (!this.canSend) return
     if (this.context.unread.isFlooded(this.peer)) {
       this.conclude(
@@ -264,15 +264,15 @@ export abstract class ServerCall implements RpcCall, Upload {
       return
     }
     const { stream } = this
-    if (!stream.headersSent) stream.respond(answerHeaders, { waitForTrailers: true })
+    if (!stream.headersSent) stream.respond(responseHeaders, { waitForTrailers: true })
     for (const [index, part] of parts.entries()) {
       this.#addHeld(part.length)
-      stream.write(part, index === parts.length - 1 ? taken : undefined)
+      stream.write(part, index === parts.length - 1 ? onConsumed : undefined)
     }
   }
 
   /** Sends the only message of a call, and status OK. */
-  protected answer(message: unknown): void {
+  protected respond(message: unknown): void {
     this.send(message)
     this.conclude('ok')
   }
@@ -280,11 +280,11 @@ export abstract class ServerCall implements RpcCall, Upload {
   /** Ends the call. Messages that were sent before reach the client first. */
   protected conclude(outcome: Outcome): void {
     if (this.#outcome !== undefined) return
-    this.#decide(outcome)
+    this.#setOutcome(outcome)
     if (!this.canSend) return
     const { stream } = this
     if (stream.headersSent) stream.end()
-    else stream.respond({ ...answerHeaders, ...trailersOf(outcome) }, { endStream: true })
+    else stream.respond({ ...responseHeaders, ...trailersOf(outcome) }, { endStream: true })
     // Discard anything that the client still sends.
     stream.resume()
   }
@@ -294,7 +294,7 @@ export abstract class ServerCall implements RpcCall, Upload {
     if (!this.#isClosed) this.#setHeld(this.stream.writableLength)
   }
 
-  #decide(outcome: Outcome): void {
+  #setOutcome(outcome: Outcome): void {
     this.#outcome = outcome
     this.#deadline?.cancel()
     this.dropRequests()
@@ -311,14 +311,14 @@ export abstract class ServerCall implements RpcCall, Upload {
     const goneBytes = this.#heldBytes - byteCount
     if (goneBytes <= 0) return
     this.#heldBytes = byteCount
-    this.context.unread.gone(this.peer, goneBytes)
+    this.context.unread.release(this.peer, goneBytes)
   }
 
   /** The HTTP/2 stream has closed: the call has ended, or the client has disconnected. */
-  #leave(): void {
+  #onStreamClosed(): void {
     this.setBusy(false)
     this.#isClosed = true
-    if (this.#outcome === undefined) this.#decide(gone)
+    if (this.#outcome === undefined) this.#setOutcome(clientGoneError)
     this.#setHeld(0)
     this.#abortHandler()
     this.closed()
@@ -330,7 +330,7 @@ export abstract class ServerCall implements RpcCall, Upload {
   }
 
   #startDeadline(timeout: string): void {
-    const timeoutMs = timeoutMsOf(timeout)
+    const timeoutMs = parseTimeout(timeout)
     if (timeoutMs === undefined) {
       this.conclude(new RpcStatusError(rpcStatus.internal, `invalid grpc-timeout: ${timeout}`))
       return
@@ -343,17 +343,17 @@ export abstract class ServerCall implements RpcCall, Upload {
 }
 
 /** The error for a request cardinality violation. The gRPC protocol specifies this status. */
-export function notOneRequest(): RpcStatusError {
+export function requestCountError(): RpcStatusError {
   return new RpcStatusError(rpcStatus.unimplemented, 'the method expects exactly one request message')
 }
 
 /** The outcome of a call whose client has disconnected. It is never sent. */
-const gone = new RpcStatusError(rpcStatus.cancelled, 'the client disconnected')
+const clientGoneError = new RpcStatusError(rpcStatus.cancelled, 'the client disconnected')
 
 const unitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 }
 
 /** Reads a `grpc-timeout`: up to 8 digits and a unit. */
-function timeoutMsOf(text: string): number | undefined {
+function parseTimeout(text: string): number | undefined {
   const [, digits, unit] = /^(\d{1,8})([HMSmun])$/.exec(text) ?? []
   return unit === undefined ? undefined : Number(digits) * unitMs[unit]!
 }

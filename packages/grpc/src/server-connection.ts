@@ -58,7 +58,7 @@ export class ServerConnection {
   }
 
   /** Sends GOAWAY. Calls in flight continue. Resolves when the socket closes after the last one. */
-  leave(): Promise<void> {
+  goAway(): Promise<void> {
     this.#session.close()
     return new Promise((resolve) => this.#socket.once('close', () => resolve()))
   }

@@ -18,12 +18,12 @@ export interface ServerSecurityOptions {
 
 export interface ServerSecurityDeps {
   /** Called once per change when replaced files are unusable. The old certificates remain in use. */
-  readonly onUnusableFiles: (error: SecurityFilesError) => void
+  readonly onReloadError: (error: SecurityFilesError) => void
   /** Called when a client is rejected: its certificate is missing or invalid, or it offers no supported protocol. */
-  readonly onRefused: (peer: string, reason: string) => void
+  readonly onRejected: (peer: string, reason: string) => void
 }
 
-const validDeps = is.having<ServerSecurityDeps>({ onUnusableFiles: is.function, onRefused: is.function })
+const validDeps = is.having<ServerSecurityDeps>({ onReloadError: is.function, onRejected: is.function })
 const validOptions = is.object<ServerSecurityOptions>({
   certPath: is.nonEmptyString,
   keyPath: is.nonEmptyString,
@@ -43,23 +43,23 @@ export class SecurityFilesError extends StrataError {
 
 /** Certificates for the server side of TLS. The files may be replaced at any time. Several ports may share one instance. */
 export class ServerSecurity {
-  readonly asksForCertificates: boolean
+  readonly requiresClientCertificate: boolean
   /** Whether only certificates with certain common names are accepted. */
-  readonly isSelective: boolean
+  readonly restrictsCommonNames: boolean
   readonly #options: ServerSecurityOptions
   readonly #deps: ServerSecurityDeps
   readonly #paths: readonly string[]
   #material: SecureContextOptions = {}
   /** Identifies the state of the files at the last check, whether they could be used or not. */
-  #stamp = ''
-  #looking: Promise<void> | undefined
+  #fingerprint = ''
+  #pendingCheck: Promise<void> | undefined
 
   private constructor(deps: ServerSecurityDeps, options: ServerSecurityOptions) {
     this.#deps = deps
     this.#options = options
     this.#paths = [options.certPath, options.keyPath, ...(options.caPath === undefined ? [] : [options.caPath])]
-    this.asksForCertificates = options.caPath !== undefined
-    this.isSelective = options.allowedCommonNames.length > 0
+    this.requiresClientCertificate = options.caPath !== undefined
+    this.restrictsCommonNames = options.allowedCommonNames.length > 0
   }
 
   /** @throws SecurityFilesError */
@@ -71,7 +71,7 @@ export class ServerSecurity {
     }
     const security = new ServerSecurity(deps, options)
     try {
-      security.#stamp = await security.#stampOfFiles()
+      security.#fingerprint = await security.#fileFingerprint()
       security.#material = await security.#read()
     } catch (cause) {
       throw new SecurityFilesError(security.#paths, cause)
@@ -85,16 +85,16 @@ export class ServerSecurity {
    * Open connections keep the old certificates.
    */
   async material(): Promise<SecureContextOptions> {
-    this.#looking ??= this.#look().finally(() => {
-      this.#looking = undefined
+    this.#pendingCheck ??= this.#check().finally(() => {
+      this.#pendingCheck = undefined
     })
-    await this.#looking
+    await this.#pendingCheck
     return this.#material
   }
 
   /** Returns the reason to reject a client after its handshake, or `undefined` if it is accepted. */
-  objection(socket: TLSSocket): string | undefined {
-    if (!this.asksForCertificates) return undefined
+  rejectionReason(socket: TLSSocket): string | undefined {
+    if (!this.requiresClientCertificate) return undefined
     const names = this.commonNames(socket)
     if (names === undefined) {
       const { authorizationError } = socket
@@ -109,7 +109,7 @@ export class ServerSecurity {
    * CA in `caPath`.
    */
   commonNames(socket: TLSSocket): readonly string[] | undefined {
-    if (!this.asksForCertificates || !socket.authorized) return undefined
+    if (!this.requiresClientCertificate || !socket.authorized) return undefined
     // Despite its types, Node returns null for a client that has disconnected since the handshake.
     const certificate = socket.getPeerCertificate() as Partial<PeerCertificate> | null
     // With TLS 1.3, Node reports a resumed session as authorized even if it never had a certificate.
@@ -124,23 +124,23 @@ export class ServerSecurity {
     return allowedCommonNames.length === 0 || names.some((name) => allowedCommonNames.includes(name))
   }
 
-  refused(peer: string, reason: string): void {
-    this.#deps.onRefused(peer, reason)
+  reportRejected(peer: string, reason: string): void {
+    this.#deps.onRejected(peer, reason)
   }
 
-  async #look(): Promise<void> {
-    let stamp = 'unreadable'
+  async #check(): Promise<void> {
+    let fingerprint = 'unreadable'
     try {
-      stamp = await this.#stampOfFiles()
-      if (stamp === this.#stamp) return
+      fingerprint = await this.#fileFingerprint()
+      if (fingerprint === this.#fingerprint) return
       this.#material = await this.#read()
     } catch (cause) {
-      if (stamp !== this.#stamp) this.#deps.onUnusableFiles(new SecurityFilesError(this.#paths, cause))
+      if (fingerprint !== this.#fingerprint) this.#deps.onReloadError(new SecurityFilesError(this.#paths, cause))
     }
-    this.#stamp = stamp
+    this.#fingerprint = fingerprint
   }
 
-  async #stampOfFiles(): Promise<string> {
+  async #fileFingerprint(): Promise<string> {
     const states = await Promise.all(this.#paths.map((path) => stat(path, { bigint: true })))
     return states.map(({ ino, size, mtimeNs }) => `${ino}:${size}:${mtimeNs}`).join(' ')
   }

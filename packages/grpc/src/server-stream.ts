@@ -1,8 +1,8 @@
 import { type MethodDefinition, RpcStatusError, type RpcStream, rpcStatus, type StreamHandler } from '@stratakv/core'
-import { type IncomingCall, notOneRequest, ServerCall, type ServerContext } from './server-call.ts'
+import { type IncomingCall, requestCountError, ServerCall, type ServerContext } from './server-call.ts'
 
 /** `write` returns false once this many messages are unread. In-process streams have the same limit. */
-const untakenMessagesMark = 16
+const highWaterMark = 16
 
 /** A call that streams requests, responses or both, as its handler sees it. */
 export class ServerStream extends ServerCall implements RpcStream<unknown, unknown> {
@@ -15,7 +15,7 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
   #isEndPending = false
   #hasRequest = false
   /** Messages that the client has not read yet. */
-  #untakenCount = 0
+  #unreadCount = 0
   /** True when `write` has returned false and `onDrain` was not called since. */
   #isBlocked = false
   /** Set while the connection has too many unread replies. Cancels the wait. */
@@ -55,27 +55,27 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
   }
 
   write(message: unknown): boolean {
-    if (this.isOver) return true
+    if (this.isFinished) return true
     // A client-stream call has one response, which is the first message.
     if (this.method.kind === 'client-stream') {
-      this.answer(message)
+      this.respond(message)
       return true
     }
-    this.send(message, this.#taken)
-    this.#untakenCount++
+    this.send(message, this.#onConsumed)
+    this.#unreadCount++
     if (this.isOverLimit) {
-      this.#stopWaiting ??= this.context.unread.whenUnder(this.peer, () => {
+      this.#stopWaiting ??= this.context.unread.whenBelowLimit(this.peer, () => {
         this.#stopWaiting = undefined
         this.#drained()
       })
-    } else if (this.#untakenCount < untakenMessagesMark) return true
+    } else if (this.#unreadCount < highWaterMark) return true
     this.#isBlocked = true
     return false
   }
 
   pause(): void {
     // After the call has ended, incoming data must still be read and discarded, or the stream would never close.
-    if (this.#isPaused || this.isOver) return
+    if (this.#isPaused || this.isFinished) return
     this.#isPaused = true
     this.stream.pause()
   }
@@ -92,7 +92,8 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
   }
 
   end(): void {
-    if (this.method.kind === 'client-stream') this.fail(new RpcStatusError(rpcStatus.internal, 'the handler sent no response'))
+    if (this.method.kind === 'client-stream')
+      this.fail(new RpcStatusError(rpcStatus.internal, 'the handler sent no response'))
     else this.conclude('ok')
   }
 
@@ -101,18 +102,19 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
   }
 
   protected received(): void {
-    while (!this.#isPaused && !this.isOver) {
+    while (!this.#isPaused && !this.isFinished) {
       const bytes = this.nextRequest()
       if (bytes === undefined) break
-      if (this.#hasRequest && this.method.kind === 'server-stream') throw notOneRequest()
+      if (this.#hasRequest && this.method.kind === 'server-stream') throw requestCountError()
       this.#hasRequest = true
       this.#receive(this.decode(bytes))
       this.context.requests.release(this.takeRequestBytes())
     }
-    if (!this.#isEndPending || this.#isPaused || this.isOver) return
+    if (!this.#isEndPending || this.#isPaused || this.isFinished) return
     this.#isEndPending = false
-    if (this.reader.isInMessage) throw new RpcStatusError(rpcStatus.internal, 'the request stream ended in the middle of a message')
-    if (!this.#hasRequest && this.method.kind === 'server-stream') throw notOneRequest()
+    if (this.reader.isInMessage)
+      throw new RpcStatusError(rpcStatus.internal, 'the request stream ended in the middle of a message')
+    if (!this.#hasRequest && this.method.kind === 'server-stream') throw requestCountError()
     this.#notifyHalfClose()
   }
 
@@ -127,15 +129,15 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
     this.#stopWaiting = undefined
   }
 
-  readonly #taken = (): void => {
-    this.#untakenCount--
+  readonly #onConsumed = (): void => {
+    this.#unreadCount--
     this.settle()
     this.#drained()
   }
 
   /** Calls the handler's `onDrain` once both this stream and its connection are below their limits. */
   #drained(): void {
-    if (!this.#isBlocked || this.#stopWaiting !== undefined || this.#untakenCount > 0) return
+    if (!this.#isBlocked || this.#stopWaiting !== undefined || this.#unreadCount > 0) return
     this.#isBlocked = false
     this.guard(this.#notifyDrain)
   }

@@ -1,6 +1,6 @@
 import { isPromise, type MethodDefinition, RpcStatusError, rpcStatus, type UnaryHandler } from '@stratakv/core'
-import type { WaitingCall } from './call-turns.ts'
-import { type IncomingCall, notOneRequest, ServerCall, type ServerContext } from './server-call.ts'
+import type { WaitingCall } from './call-scheduler.ts'
+import { type IncomingCall, requestCountError, ServerCall, type ServerContext } from './server-call.ts'
 
 /** A unary call. The handler runs when the request is complete and the scheduler admits it. */
 export class ServerUnary extends ServerCall implements WaitingCall {
@@ -20,16 +20,16 @@ export class ServerUnary extends ServerCall implements WaitingCall {
 
   protected received(): void {
     // The handler may already be running: it does not wait for the end of the request stream.
-    if (this.#request !== undefined) throw notOneRequest()
+    if (this.#request !== undefined) throw requestCountError()
     const bytes = this.nextRequest()
     if (bytes === undefined) return
-    if (this.reader.isInMessage) throw notOneRequest()
+    if (this.reader.isInMessage) throw requestCountError()
     this.#request = bytes
-    this.context.turns.add(this)
+    this.context.scheduler.add(this)
   }
 
-  get isWanted(): boolean {
-    return this.canSend && !this.isOver
+  get isActive(): boolean {
+    return this.canSend && !this.isFinished
   }
 
   run(): void {
@@ -37,9 +37,9 @@ export class ServerUnary extends ServerCall implements WaitingCall {
       // Check the limit right before the handler runs. Checking on the headers would be too early, because calls that
       // arrive together send all their headers before any of them runs.
       if (this.isOverLimit) throw overLimit()
-      const answer = this.#handle(this.decode(this.#request!), this)
-      if (isPromise(answer)) this.#respondLater(answer)
-      else this.answer(answer)
+      const response = this.#handle(this.decode(this.#request!), this)
+      if (isPromise(response)) this.#respondLater(response)
+      else this.respond(response)
     })
   }
 
@@ -49,7 +49,7 @@ export class ServerUnary extends ServerCall implements WaitingCall {
   }
 
   protected halfClosed(): void {
-    if (this.#request === undefined) throw notOneRequest()
+    if (this.#request === undefined) throw requestCountError()
   }
 
   protected closed(): void {}
@@ -59,7 +59,7 @@ export class ServerUnary extends ServerCall implements WaitingCall {
     pending.then(
       (response) => {
         this.context.requests.release(sizeBytes)
-        this.guard(() => this.answer(response))
+        this.guard(() => this.respond(response))
       },
       (error) => {
         this.context.requests.release(sizeBytes)

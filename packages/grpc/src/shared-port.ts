@@ -49,7 +49,7 @@ export interface SharedPortDeps {
   /** Enables TLS. Default: plaintext. */
   readonly security?: ServerSecurity | undefined
   /** If true, `http1` also receives connections from clients without an accepted certificate. */
-  readonly http1AdmitsStrangers?: boolean | undefined
+  readonly http1AllowsUnauthenticated?: boolean | undefined
 }
 
 /**
@@ -60,7 +60,7 @@ export interface SharedPortDeps {
  * @throws AddressInUseError, ListenError
  */
 export async function listenShared(
-  { clock, security, http1AdmitsStrangers = false }: SharedPortDeps,
+  { clock, security, http1AllowsUnauthenticated = false }: SharedPortDeps,
   { host, port, maxConnectionCount }: SharedPortOptions,
   handlers: SharedPortHandlers,
 ): Promise<SharedPort> {
@@ -77,10 +77,11 @@ export async function listenShared(
     })
   }
   const servesHttp1 = handlers.http1 !== undefined
-  const admitsStrangers = servesHttp1 && http1AdmitsStrangers
-  const secure: SecurePort | undefined = security && securePort(security, { servesHttp1, admitsStrangers }, sniffed)
+  const allowsUnauthenticated = servesHttp1 && http1AllowsUnauthenticated
+  const secure: SecurePort | undefined =
+    security && securePort(security, { servesHttp1, allowsUnauthenticated }, sniffed)
   const server = createServer({ noDelay: true }, (socket) => {
-    if (sockets.size >= maxConnectionCount) leastHeard(sockets)?.destroy()
+    if (sockets.size >= maxConnectionCount) leastActive(sockets)?.destroy()
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
     if (secure === undefined) sniffed(socket)
@@ -117,7 +118,7 @@ export async function listenShared(
  * Returns the connection that has sent the fewest bytes, or the oldest in a tie. Abandoned connections, whether
  * accidental or malicious, have sent almost nothing, so they are evicted before any active client.
  */
-function leastHeard(sockets: ReadonlySet<Socket>): Socket | undefined {
+function leastActive(sockets: ReadonlySet<Socket>): Socket | undefined {
   let least: Socket | undefined
   for (const socket of sockets) if (least === undefined || socket.bytesRead < least.bytesRead) least = socket
   return least

@@ -3,7 +3,7 @@ import type { SharedPort } from './shared-port.ts'
 import type { UnreadReplies } from './unread-replies.ts'
 
 /** A connection that blocks others must have read some bytes between two checks. */
-const lookMs = 10_000
+const checkIntervalMs = 10_000
 
 /**
  * Closes connections that read none of their replies while other clients are waiting for reply memory. A client that is
@@ -18,7 +18,7 @@ export function closeStuckReaders(
 ): () => void {
   /** Bytes sent so far to each connection that was blocking others at the last check, by its `address:port`. */
   let takenBefore = new Map<string, number>()
-  const look = () => {
+  const check = () => {
     const taken = new Map<string, number>()
     for (const name of unread.blocking) {
       const socket = port.connectionOf(name)
@@ -27,8 +27,8 @@ export function closeStuckReaders(
       else taken.set(name, socket.bytesWritten)
     }
     takenBefore = taken
-    timer = clock.after(lookMs, look)
+    timer = clock.after(checkIntervalMs, check)
   }
-  let timer = clock.after(lookMs, look)
+  let timer = clock.after(checkIntervalMs, check)
   return () => timer.cancel()
 }

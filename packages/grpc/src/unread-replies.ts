@@ -14,7 +14,7 @@ export interface UnreadRepliesOptions {
  * Once half of the total is used, a connection may hold only this fraction of its own limit. The rest is kept for
  * clients that read.
  */
-const partWhenTight = 1 / 16
+const fractionUnderPressure = 1 / 16
 
 /** Responses are dropped when unread ones exceed the total by this much. */
 const floodBytes = MiB(512)
@@ -48,15 +48,15 @@ export class UnreadReplies {
 
   /** Connections over their limit while memory is under pressure. Otherwise empty. */
   get blocking(): readonly string[] {
-    if (!this.#isTight) return []
-    return [...this.#byConnection.keys()].filter((connection) => this.isOver(connection))
+    if (!this.#isUnderPressure) return []
+    return [...this.#byConnection.keys()].filter((connection) => this.isOverLimit(connection))
   }
 
   /** True when the connection has too many unread replies. `connection` is its `address:port`. */
-  isOver(connection: string): boolean {
+  isOverLimit(connection: string): boolean {
     // Fast path: with so few bytes in total, no connection can be over its limit.
-    if (this.#ownBytes < this.#maxConnectionBytes * partWhenTight) return false
-    const limitBytes = this.#maxConnectionBytes * (this.#isTight ? partWhenTight : 1)
+    if (this.#ownBytes < this.#maxConnectionBytes * fractionUnderPressure) return false
+    const limitBytes = this.#maxConnectionBytes * (this.#isUnderPressure ? fractionUnderPressure : 1)
     return (this.#byConnection.get(connection) ?? 0) >= limitBytes
   }
 
@@ -65,29 +65,29 @@ export class UnreadReplies {
    * flight can each return megabytes.
    */
   isFlooded(connection: string): boolean {
-    return this.#ownBytes >= this.#total.limitBytes + floodBytes && this.isOver(connection)
+    return this.#ownBytes >= this.#total.limitBytes + floodBytes && this.isOverLimit(connection)
   }
 
-  get #isTight(): boolean {
+  get #isUnderPressure(): boolean {
     return this.#total.usedBytes * 2 >= this.#total.limitBytes
   }
 
   /** Counts a reply that was handed to the transport. */
   sent(connection: string, sizeBytes: number): void {
-    this.#total.take(sizeBytes)
+    this.#total.acquire(sizeBytes)
     this.#ownBytes += sizeBytes
     this.#byConnection.set(connection, (this.#byConnection.get(connection) ?? 0) + sizeBytes)
   }
 
   /** Releases the bytes of a reply that the client has read, or whose call has ended. */
-  gone(connection: string, sizeBytes: number): void {
-    this.#total.giveBack(sizeBytes)
+  release(connection: string, sizeBytes: number): void {
+    this.#total.release(sizeBytes)
     this.#ownBytes -= sizeBytes
     const rest = (this.#byConnection.get(connection) ?? 0) - sizeBytes
     if (rest > 0) this.#byConnection.set(connection, rest)
     else this.#byConnection.delete(connection)
     for (const waiting of this.#waiting) {
-      if (this.isOver(waiting.connection)) continue
+      if (this.isOverLimit(waiting.connection)) continue
       this.#waiting.delete(waiting)
       waiting.notify()
     }
@@ -97,7 +97,7 @@ export class UnreadReplies {
    * Calls `notify` once the connection is below its limit. Only call this while it is over the limit.
    * @returns a function that cancels the wait
    */
-  whenUnder(connection: string, notify: () => void): () => void {
+  whenBelowLimit(connection: string, notify: () => void): () => void {
     const waiting: Waiting = { connection, notify }
     this.#waiting.add(waiting)
     return () => this.#waiting.delete(waiting)

@@ -64,7 +64,7 @@ async function mutualTls(): Promise<Security> {
     }
   }
   const server = await ServerSecurity.open(
-    { onRefused: () => {}, onUnusableFiles: () => {} },
+    { onRejected: () => {}, onReloadError: () => {} },
     { ...(await files('server')), allowedCommonNames: ['client'] },
   )
   return { server, client: await files('client'), remove: directory.remove }

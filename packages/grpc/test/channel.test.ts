@@ -87,11 +87,11 @@ describe('gRPC channel', () => {
   })
 
   it('lets calls in flight finish on a closing connection, and reconnects for new ones', async () => {
-    let answer: (bytes: Uint8Array) => void = () => {}
+    let response: (bytes: Uint8Array) => void = () => {}
     let arrive = () => {}
     const held = () =>
       new Promise<Uint8Array>((resolve) => {
-        answer = resolve
+        response = resolve
         arrive()
       })
     const { server, address } = await serve(unary(get, held))
@@ -106,7 +106,7 @@ describe('gRPC channel', () => {
     await expect
       .poll(() => failureOf(rpc.unary(address, get, message)))
       .toMatchObject({ status: rpcStatus.unavailable })
-    answer(new Uint8Array(5))
+    response(new Uint8Array(5))
     expect((await running).length).toBe(5)
     await closing
   })
@@ -160,7 +160,7 @@ describe('gRPC channel', () => {
   })
 
   it('distinguishes non-gRPC HTTP responses from stream resets', async () => {
-    const answers: Record<string, (stream: import('node:http2').ServerHttp2Stream) => void> = {
+    const responses: Record<string, (stream: import('node:http2').ServerHttp2Stream) => void> = {
       '/test.Raw/Missing': (stream) => stream.respond({ ':status': 404 }, { endStream: true }),
       '/test.Raw/Proxy': (stream) => stream.respond({ ':status': 503 }, { endStream: true }),
       '/test.Raw/Refused': (stream) => stream.close(7),
@@ -177,7 +177,7 @@ describe('gRPC channel', () => {
     const server = createHttp2Server()
     server.on('stream', (stream, headers) => {
       stream.on('error', () => {})
-      answers[String(headers[':path'])]!(stream)
+      responses[String(headers[':path'])]!(stream)
     })
     const address = await listening(server as unknown as Server)
     const rpc = channel()
@@ -214,7 +214,7 @@ describe('gRPC channel', () => {
     let connectionCount = 0
     const mute = await listening(createServer(() => connectionCount++))
     const timed = simulatedClock()
-    const rpc = grpcRpc({ clock: timed, random: seededRandom(1) }, { connectMs: 1000 })
+    const rpc = grpcRpc({ clock: timed, random: seededRandom(1) }, { connectTimeoutMs: 1000 })
     undo.push(() => rpc.close())
     const first = failureOf(rpc.unary(mute, get, message))
     await timed.advance(1000)
@@ -222,7 +222,7 @@ describe('gRPC channel', () => {
     // No connection is attempted during the backoff; afterwards the next attempt is made.
     expect(await failureOf(rpc.unary(mute, get, message))).toMatchObject({ status: rpcStatus.unavailable })
     expect(connectionCount).toBe(1)
-    const eager = failureOf(rpc.unary(mute, get, message, { skipsBackoff: true }))
+    const eager = failureOf(rpc.unary(mute, get, message, { skipBackoff: true }))
     await timed.advance(1000)
     expect(await eager).toMatchObject({ status: rpcStatus.unavailable })
     expect(connectionCount).toBe(2)
@@ -268,10 +268,10 @@ describe('gRPC channel', () => {
       const stream = rpc.stream(address, { ...chat, request: broken })
       const ended = new Promise((resolve) => stream.onEnd(resolve))
       stream.write(message)
-      const answer = rpc.unary(address, get, message)
+      const response = rpc.unary(address, get, message)
       expect(await failed).toMatchObject({ status: rpcStatus.internal, message: 'no message' })
       expect(await ended).toMatchObject({ status: rpcStatus.internal, message: 'no message' })
-      expect(await answer).toHaveLength(3)
+      expect(await response).toHaveLength(3)
     }
   })
 

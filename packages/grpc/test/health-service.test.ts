@@ -28,8 +28,8 @@ function wire<Req, Res>(method: MethodDefinition<Req, Res>) {
 describe('healthService', () => {
   const check = (service: string) =>
     new Promise<HealthCheckResponse | number>((resolve) => {
-      client.makeUnaryRequest(...wire(healthMethods.check), { service }, (error, answer) =>
-        resolve(error === null ? answer! : error.code),
+      client.makeUnaryRequest(...wire(healthMethods.check), { service }, (error, response) =>
+        resolve(error === null ? response! : error.code),
       )
     })
 
@@ -43,8 +43,8 @@ describe('healthService', () => {
       new Promise<HealthCheckResponse>((resolve) => {
         const call = client.makeServerStreamRequest(...wire(healthMethods.watch), { service })
         call.on('error', () => {})
-        call.on('data', (answer: HealthCheckResponse) => {
-          resolve(answer)
+        call.on('data', (response: HealthCheckResponse) => {
+          resolve(response)
           call.cancel()
         })
       })

@@ -58,7 +58,7 @@ function fixture(
   return {
     pd: client,
     reportsArrived: () => arrived(cluster, client),
-    ordersArrived: () => sleep(clock, 1),
+    operatorsArrived: () => sleep(clock, 1),
     async reopen() {
       await stop()
       await cluster.reopen()
@@ -83,7 +83,7 @@ describe('in one process', () => {
         const servers = new InProcessServers()
         const address = 'pd:2379'
         const start = () => {
-          cluster.pd.announce([`http://${address}`])
+          cluster.pd.setClientUrls([`http://${address}`])
           return servers.serve(address, cluster.methods())
         }
         let server = start()
@@ -112,7 +112,7 @@ describe('over gRPC', () => {
             { clock, methods: cluster.methods(), onUnexpectedError: () => {} },
             { host: '127.0.0.1', port, maxReceiveBytes: 1024 ** 2, maxConcurrentStreams: 100 },
           )
-          cluster.pd.announce([`http://127.0.0.1:${server.port}`])
+          cluster.pd.setClientUrls([`http://127.0.0.1:${server.port}`])
           return server
         }
         let server = await listen(0)

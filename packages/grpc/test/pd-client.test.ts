@@ -4,7 +4,7 @@ import {
   PdClusterMismatchError,
   PdCountError,
   PdProtocolError,
-  PdRefusedError,
+  PdRejectedError,
   PdUnavailableError,
 } from '@stratakv/grpc/pd-client'
 import { settled } from '@stratakv/testkit'
@@ -95,7 +95,7 @@ describe('PD client', () => {
 
   it('allocates consecutive IDs one by one from a PD without batch allocation', async () => {
     const pds = scriptedPds()
-    pds.givesSingleIds = true
+    pds.allocatesSingleIds = true
     const pd = pds.client()
     const mine = pd.allocateIds(5)
     // Another client allocates one in between, so the run starts over.
@@ -119,7 +119,7 @@ describe('PD client', () => {
   it('does not look for another leader after an error in the response header', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
-    await expect(pd.storeHeartbeat(stats(9))).rejects.toThrow(PdRefusedError)
+    await expect(pd.storeHeartbeat(stats(9))).rejects.toThrow(PdRejectedError)
     await failureOf(pd.store(9))
     await pd.allocateIds(1)
     expect(pds.memberCalls).toBe(1)

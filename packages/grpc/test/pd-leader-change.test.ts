@@ -23,16 +23,16 @@ describe('PD client during a leader change', () => {
   it.each([
     ['a call', (pd: PdClient) => pd.allocateIds(1)],
     ['a timestamp', (pd: PdClient) => pd.timestamps(1)],
-  ])('%s reaches the new leader within 100 ms of its election', async (_what, ask) => {
+  ])('%s reaches the new leader within 100 ms of its election', async (_what, request) => {
     const pds = scriptedPds()
     const pd = pds.client()
-    await ask(pd)
+    await request(pd)
     killLeader(pds)
-    const answeredAt = timeAt(pds, ask(pd))
+    const respondedAt = timeAt(pds, request(pd))
     await pds.clock.advance(3000)
     const electedAt = pds.clock.now()
     electSecond(pds)
-    expect((await pds.clock.settle(answeredAt, 1000)) - electedAt).toBeLessThanOrEqual(100)
+    expect((await pds.clock.settle(respondedAt, 1000)) - electedAt).toBeLessThanOrEqual(100)
     pd.close()
   })
 

@@ -1,6 +1,6 @@
 import { inProcessRpc, noTelemetry } from '@stratakv/core'
 import { PdClient, type PdClientOptions, PdClusterMismatchError, PdUnavailableError } from '@stratakv/grpc/pd-client'
-import { pdServices } from '@stratakv/pd-scheduler/edge'
+import { pdServices } from '@stratakv/pd-scheduler/service'
 import { describe, expect, it } from 'vitest'
 import { GroupMachine, MemberGroup } from '../../pd-scheduler/test/member-group.ts'
 import { sampleDriver } from '../../pd-scheduler/test/sample-driver.ts'
@@ -33,7 +33,7 @@ async function startCluster() {
     async reinstall(machine: GroupMachine) {
       machine.crash()
       const { pd } = await sampleDriver({ clock })
-      pd.announce([`http://${machine.address}`])
+      pd.setClientUrls([`http://${machine.address}`])
       servers.serve(machine.address, pdServices(pd, { clock, telemetry: noTelemetry() }))
       return pd
     },

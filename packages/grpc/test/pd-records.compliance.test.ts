@@ -11,7 +11,7 @@ clusterRecordsCompliance(
       const cluster = await sampleCluster()
       const servers = new InProcessServers()
       const address = 'pd:2379'
-      cluster.pd.announce([`http://${address}`])
+      cluster.pd.setClientUrls([`http://${address}`])
       servers.serve(address, cluster.methods())
       const clock = systemClock()
       const rpc = inProcessRpc({ clock }, servers)

@@ -31,7 +31,7 @@ const unexpected: { path: string; error: unknown }[] = []
 const methods = [
   unary(method('Upper', 'unary'), (request, call) => request.toUpperCase() + (call.metadata('suffix') ?? '')),
   unary(method('Later', 'unary'), async (request) => request),
-  unary(method('Refuse', 'unary'), () => {
+  unary(method('Reject', 'unary'), () => {
     throw new RpcStatusError(rpcStatus.failedPrecondition, 'mismatch cluster id, need 1 but got 2')
   }),
   unary(method('Bug', 'unary'), () => {
@@ -83,10 +83,10 @@ afterEach(async () => {
 
 const encode = (message: string) => Buffer.from(message)
 const decode = (bytes: Buffer) => bytes.toString()
-function ask(client: Client, name: string, request: string, metadata = new Metadata()): Promise<string> {
+function callUnary(client: Client, name: string, request: string, metadata = new Metadata()): Promise<string> {
   return new Promise((resolve, reject) => {
-    client.makeUnaryRequest(`/test.Echo/${name}`, encode, decode, request, metadata, (error, answer) =>
-      error ? reject(error) : resolve(answer ?? ''),
+    client.makeUnaryRequest(`/test.Echo/${name}`, encode, decode, request, metadata, (error, response) =>
+      error ? reject(error) : resolve(response ?? ''),
     )
   })
 }
@@ -96,25 +96,27 @@ describe('startRpcServer', () => {
     const { client } = await start()
     const metadata = new Metadata()
     metadata.set('suffix', '!')
-    expect(await ask(client, 'Upper', 'abc', metadata)).toBe('ABC!')
-    expect(await ask(client, 'Later', 'abc')).toBe('abc')
+    expect(await callUnary(client, 'Upper', 'abc', metadata)).toBe('ABC!')
+    expect(await callUnary(client, 'Later', 'abc')).toBe('abc')
   })
 
   it('maps a status error to its status and message, and reports anything else as INTERNAL', async () => {
     const { client } = await start()
-    await expect(ask(client, 'Refuse', 'x')).rejects.toMatchObject({
+    await expect(callUnary(client, 'Reject', 'x')).rejects.toMatchObject({
       code: status.FAILED_PRECONDITION,
       details: 'mismatch cluster id, need 1 but got 2',
     })
     expect(unexpected).toEqual([])
-    await expect(ask(client, 'Bug', 'x')).rejects.toMatchObject({ code: status.INTERNAL })
+    await expect(callUnary(client, 'Bug', 'x')).rejects.toMatchObject({ code: status.INTERNAL })
     expect(unexpected.map((report) => report.path)).toEqual(['/test.Echo/Bug'])
-    await expect(ask(client, 'Missing', 'x')).rejects.toMatchObject({ code: status.UNIMPLEMENTED })
+    await expect(callUnary(client, 'Missing', 'x')).rejects.toMatchObject({ code: status.UNIMPLEMENTED })
   })
 
   it('rejects a request over the limit and malformed bytes without calling the handler', async () => {
     const { client } = await start()
-    await expect(ask(client, 'Upper', 'x'.repeat(2000))).rejects.toMatchObject({ code: status.RESOURCE_EXHAUSTED })
+    await expect(callUnary(client, 'Upper', 'x'.repeat(2000))).rejects.toMatchObject({
+      code: status.RESOURCE_EXHAUSTED,
+    })
     const raw = () => Buffer.from([0xff])
     const reasons = await Promise.all([
       new Promise((resolve) =>
@@ -133,7 +135,7 @@ describe('startRpcServer', () => {
     ])
     expect(reasons).toEqual(Array(4).fill('malformed request: not text, at byte 0'))
     expect(unexpected).toEqual([])
-    expect(await ask(client, 'Upper', 'still here')).toBe('STILL HERE')
+    expect(await callUnary(client, 'Upper', 'still here')).toBe('STILL HERE')
   })
 
   it('serves bidirectional streams: messages, half-close, failure', async () => {
@@ -162,8 +164,8 @@ describe('startRpcServer', () => {
     })
     expect(counted).toEqual(['0', '1', '2'])
     const joined = await new Promise<string>((resolve, reject) => {
-      const call = client.makeClientStreamRequest('/test.Echo/Join', encode, decode, (error, answer) =>
-        error ? reject(error) : resolve(answer ?? ''),
+      const call = client.makeClientStreamRequest('/test.Echo/Join', encode, decode, (error, response) =>
+        error ? reject(error) : resolve(response ?? ''),
       )
       for (const part of ['a', 'b', 'c']) call.write(part)
       call.end()
@@ -176,8 +178,8 @@ describe('startRpcServer', () => {
     expect(await (await fetch(`http://127.0.0.1:${server.port}/pd/api/v1/version`)).text()).toBe(
       'http1 /pd/api/v1/version',
     )
-    expect(await ask(client, 'Upper', 'abc')).toBe('ABC')
-    const answer = await new Promise<string>((resolve) => {
+    expect(await callUnary(client, 'Upper', 'abc')).toBe('ABC')
+    const response = await new Promise<string>((resolve) => {
       const socket = connect(server.port, '127.0.0.1', () => {
         socket.setNoDelay(true)
         // `P` alone could still become the HTTP/2 preface; `POST` cannot.
@@ -191,7 +193,7 @@ describe('startRpcServer', () => {
       })
       socket.on('close', () => resolve(got))
     })
-    expect(answer).toContain('http1 /x')
+    expect(response).toContain('http1 /x')
   })
 
   it('times out an HTTP/1.1 connection that stalls mid-request', async () => {
@@ -218,7 +220,7 @@ describe('startRpcServer', () => {
     const socket = connect(server.port, '127.0.0.1')
     await new Promise<void>((resolve) => socket.write('P', () => resolve()))
     await expect.poll(() => server.connectionCount).toBe(1)
-    expect(await ask(client, 'Upper', 'abc')).toBe('ABC')
+    expect(await callUnary(client, 'Upper', 'abc')).toBe('ABC')
     socket.destroy()
   })
 
@@ -270,7 +272,7 @@ describe('startRpcServer', () => {
     // As node:net does when accept(2) fails; without a listener it would end the process.
     for (const code of ['EMFILE', 'ENOMEM'])
       listening.emit('error', Object.assign(new Error(`accept ${code}`), { code }))
-    expect(await ask(client, 'Upper', 'abc')).toBe('ABC')
+    expect(await callUnary(client, 'Upper', 'abc')).toBe('ABC')
   })
 
   it('reports the address when it is in use or invalid', async () => {
@@ -295,10 +297,10 @@ describe('startRpcServer', () => {
     await (await fetch(`http://127.0.0.1:${server.port}/keep-alive`)).text()
     const call = client.makeBidiStreamRequest('/test.Echo/Chat', encode, decode)
     call.on('error', () => {})
-    const answered = new Promise((resolve) => call.once('data', resolve))
+    const responded = new Promise((resolve) => call.once('data', resolve))
     const ended = new Promise((resolve) => call.once('status', resolve))
     call.write('hello')
-    await answered
+    await responded
     await server.close(500)
     expect(await ended).toMatchObject({ code: status.UNAVAILABLE })
     expect(server.connectionCount).toBe(0)

@@ -1,7 +1,7 @@
 import { type MethodBinding, noTelemetry, type RegionHeartbeat, systemClock, systemRandom } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import { type EmbeddedPlacementDriver, openPlacementDriver } from '@stratakv/pd-scheduler'
-import { pdServices } from '@stratakv/pd-scheduler/edge'
+import { pdServices } from '@stratakv/pd-scheduler/service'
 
 const clock = systemClock()
 const random = systemRandom()

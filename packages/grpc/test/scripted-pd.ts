@@ -43,7 +43,7 @@ export interface ScriptedPds {
   physical: number
   logical: number
   /** If true, allocates one ID per call, as PD 6.1 does. */
-  givesSingleIds: boolean
+  allocatesSingleIds: boolean
   /** The last allocated ID. */
   nextId: number
   idCalls: number
@@ -65,7 +65,7 @@ export function scriptedPds(): ScriptedPds {
       clientUrls: [`http://${address}`],
     })
   const header = () => ({ clusterId: pds.clusterId, error: undefined })
-  const demandLeader = (address: string) => {
+  const requireLeader = (address: string) => {
     if (address !== pds.leader) throw new RpcStatusError(rpcStatus.unavailable, 'not leader')
   }
   const methods = (address: string): MethodBinding[] => [
@@ -91,11 +91,11 @@ export function scriptedPds(): ScriptedPds {
       }),
     ),
     unary(pdMethods.allocID, ({ count }) => {
-      demandLeader(address)
+      requireLeader(address)
       pds.idCalls++
-      const given = pds.givesSingleIds ? 1 : Math.max(1, count)
+      const given = pds.allocatesSingleIds ? 1 : Math.max(1, count)
       pds.nextId += given
-      return AllocIDResponse.create({ header: header(), id: pds.nextId, count: pds.givesSingleIds ? 0 : given })
+      return AllocIDResponse.create({ header: header(), id: pds.nextId, count: pds.allocatesSingleIds ? 0 : given })
     }),
     streaming(pdMethods.tso, (stream) => {
       stream.onMessage((request) => {
@@ -126,7 +126,7 @@ export function scriptedPds(): ScriptedPds {
     onTso: undefined,
     physical: 1000,
     logical: 0,
-    givesSingleIds: false,
+    allocatesSingleIds: false,
     nextId: 100,
     idCalls: 0,
     start(address) {

@@ -89,7 +89,7 @@ function frame(message: string | Uint8Array, flag = 0): Buffer {
   return Buffer.concat([head, body])
 }
 
-interface Answer {
+interface Response {
   readonly headers: IncomingHttpHeaders
   readonly trailers: IncomingHttpHeaders | undefined
   readonly body: string
@@ -103,7 +103,7 @@ function call(
   name: string,
   parts: readonly Buffer[],
   extra: OutgoingHttpHeaders = {},
-): Promise<Answer> {
+): Promise<Response> {
   const stream = session.request({
     ':method': 'POST',
     ':path': `/test.Wire/${name}`,
@@ -135,10 +135,10 @@ function call(
 describe('a response', () => {
   it('has the message between headers and trailers; a failure is headers alone', async () => {
     const { session } = await start()
-    const answered = await call(session, 'Echo', [frame('hello')])
-    expect(answered.headers).toMatchObject({ ':status': 200, 'content-type': 'application/grpc' })
-    expect(answered.trailers).toEqual(expect.objectContaining({ 'grpc-status': '0' }))
-    expect(answered.body).toBe(frame('hello').toString())
+    const responded = await call(session, 'Echo', [frame('hello')])
+    expect(responded.headers).toMatchObject({ ':status': 200, 'content-type': 'application/grpc' })
+    expect(responded.trailers).toEqual(expect.objectContaining({ 'grpc-status': '0' }))
+    expect(responded.body).toBe(frame('hello').toString())
     const failed = await call(session, 'Fail', [frame('no')])
     expect(failed).toMatchObject({ trailers: undefined, body: '', status: String(rpcStatus.aborted) })
   })
@@ -204,12 +204,12 @@ it('a call that is reset in its opening packet leaves no state behind, whatever 
   const socket = connectSocket(server.port, '127.0.0.1')
   const ping = http2Frame(6, 0, 0, Buffer.from('all read'))
   socket.write(Buffer.concat([preface, ...frames, ping]))
-  const answered = new Promise<void>((resolve) => {
+  const responded = new Promise<void>((resolve) => {
     socket.on('data', (chunk) => {
       if (chunk.includes('all read')) resolve()
     })
   })
-  await answered
+  await responded
   expect((await call(session, 'Echo', [frame('x')])).status).toBe('0')
   expect(server.unreadReplyBytes).toBe(0)
   socket.destroy()
@@ -274,8 +274,8 @@ describe('compressed requests', () => {
       ['gzip', gzipSync(long)],
       ['deflate', deflateSync(long)],
     ] as const) {
-      const answer = await call(session, 'Echo', [frame(body, 1)], { 'grpc-encoding': encoding })
-      expect(answer.body).toBe(frame(long).toString())
+      const response = await call(session, 'Echo', [frame(body, 1)], { 'grpc-encoding': encoding })
+      expect(response.body).toBe(frame(long).toString())
       // Small messages are often sent uncompressed.
       expect((await call(session, 'Echo', [frame('b')], { 'grpc-encoding': encoding })).status).toBe('0')
     }

@@ -1,11 +1,11 @@
 import { type Rpc, type RpcCallStream, RpcStatusError, rpcStatus, seededRandom } from '@stratakv/core'
 import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import type { Introduction } from '../src/transport/introduction.ts'
+import type { Handshake } from '../src/transport/handshake.ts'
 import { StoreLink } from '../src/transport/store-link.ts'
 
 const [minBackoffMs, maxBackoffMs] = [1000, 8000]
-const introduction = { clusterId: 7n, from: 1, to: 2 } as unknown as Introduction
+const handshake = { clusterId: 7n, from: 1, to: 2 } as unknown as Handshake
 
 /** A link to a store that accepts streams and ends each when the test tells it to. */
 function openLink() {
@@ -14,7 +14,7 @@ function openLink() {
   let end: ((error?: RpcStatusError) => void) | undefined
   const written: unknown[] = []
   const rpc = {
-    unary: async (_address: string, _method: unknown, own: Introduction) => ({ ...own, from: own.to, to: own.from }),
+    unary: async (_address: string, _method: unknown, own: Handshake) => ({ ...own, from: own.to, to: own.from }),
     stream: () => {
       openedAt.push(clock.now())
       return {
@@ -37,7 +37,7 @@ function openLink() {
     onDropped() {},
     onDown() {},
   }
-  const link = new StoreLink(deps, introduction, {
+  const link = new StoreLink(deps, handshake, {
     maxQueueCount: 10,
     maxQueueBytes: 1000,
     maxBatchCount: 10,
@@ -76,9 +76,9 @@ describe('a link to a store that ends each stream', () => {
       await isOpenAfter(maxBackoffMs)
     }
     end()
-    link.heard()
+    link.onActivity()
     expect(await isOpenAfter(80)).toBe(false)
-    link.heard()
+    link.onActivity()
     expect(await isOpenAfter(40)).toBe(true)
     link.close()
   })

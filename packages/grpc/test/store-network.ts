@@ -8,12 +8,12 @@ import { type SimulatedClock, simulatedClock } from '@stratakv/testkit'
 const lastBytesMs = 50
 
 /** After this many idle event loop iterations, all in-flight loopback traffic has arrived. */
-const quietTurns = 40
+const idleIterations = 40
 
 /** Stores that talk over loopback sockets and share one simulated clock. */
 export class StoreNetwork {
   readonly clock: SimulatedClock = simulatedClock()
-  readonly troubles: string[] = []
+  readonly errors: string[] = []
   /** The store addresses that PD would return. */
   readonly addresses = new Map<StoreId, string>()
   readonly #random: Random
@@ -39,8 +39,8 @@ export class StoreNetwork {
           if (address === undefined) throw new Error(`store ${id} is not known`)
           return address
         },
-        onTrouble: (id, error) => this.troubles.push(`${storeId} with ${id}: ${error.message}`),
-        onShutDown: (id) => this.troubles.push(`${storeId} with ${id}: shutting down`),
+        onError: (id, error) => this.errors.push(`${storeId} with ${id}: ${error.message}`),
+        onShutdown: (id) => this.errors.push(`${storeId} with ${id}: shutting down`),
       },
       { clusterId, storeId, ...this.#options },
     )
@@ -90,10 +90,10 @@ export class StoreNetwork {
 
   /** Runs the event loop until nothing has happened for a while. */
   async settle(): Promise<void> {
-    for (let quiet = 0, seen = this.#activity; quiet < quietTurns; quiet++) {
+    for (let idle = 0, seen = this.#activity; idle < idleIterations; idle++) {
       // A real timer: loopback sockets are ready within one millisecond.
       await new Promise((resolve) => setTimeout(resolve, 1))
-      if (seen !== this.#activity) quiet = 0
+      if (seen !== this.#activity) idle = 0
       seen = this.#activity
     }
   }

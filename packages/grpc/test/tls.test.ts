@@ -48,12 +48,12 @@ async function files(name: string, issued: { cert: string; key: string }) {
   }
 }
 
-async function serve({ mutual = false, allowed = [] as readonly string[], http1AdmitsStrangers = false } = {}) {
-  const refusals: string[] = []
+async function serve({ mutual = false, allowed = [] as readonly string[], http1AllowsUnauthenticated = false } = {}) {
+  const rejections: string[] = []
   const unusable: SecurityFilesError[] = []
   const own = await files('server', await authority.issue({ name: 'server' }))
   const security = await ServerSecurity.open(
-    { onRefused: (_peer, reason) => refusals.push(reason), onUnusableFiles: (error) => unusable.push(error) },
+    { onRejected: (_peer, reason) => rejections.push(reason), onReloadError: (error) => unusable.push(error) },
     { ...own, ...(mutual ? { caPath: ca } : {}), allowedCommonNames: allowed },
   )
   const methods = [
@@ -62,7 +62,7 @@ async function serve({ mutual = false, allowed = [] as readonly string[], http1A
   ]
   const server = await startRpcServer(
     {
-      ...{ clock, methods, security, http1AdmitsStrangers, onUnexpectedError: () => {} },
+      ...{ clock, methods, security, http1AllowsUnauthenticated, onUnexpectedError: () => {} },
       http1: (request, response) => {
         const names = security.commonNames(request.socket as TLSSocket)
         response.end(names === undefined ? 'http1' : `http1 for ${names}`)
@@ -71,7 +71,7 @@ async function serve({ mutual = false, allowed = [] as readonly string[], http1A
     { host: '127.0.0.1', port: 0, maxReceiveBytes: 1024 ** 2, maxConcurrentStreams: 100 },
   )
   undo.push(() => server.close(0))
-  return { server, own, refusals, unusable, address: `127.0.0.1:${server.port}` }
+  return { server, own, rejections, unusable, address: `127.0.0.1:${server.port}` }
 }
 
 function channel(security: ChannelSecurityOptions) {
@@ -86,7 +86,7 @@ const failureOf = (call: unknown): Promise<RpcStatusError> =>
     .catch((error) => error)
 
 /** Performs a TLS handshake and returns the connected socket. */
-function shake(port: number, ALPNProtocols?: string[]): Promise<TLSSocket> {
+function tlsHandshake(port: number, ALPNProtocols?: string[]): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
     const options = ALPNProtocols === undefined ? {} : { ALPNProtocols }
     const socket = connectTls({ host: '127.0.0.1', port, ca: authority.cert, ...options }, () => resolve(socket))
@@ -95,8 +95,8 @@ function shake(port: number, ALPNProtocols?: string[]): Promise<TLSSocket> {
   })
 }
 
-async function shownSerial(port: number): Promise<string> {
-  const socket = await shake(port, ['h2'])
+async function presentedSerial(port: number): Promise<string> {
+  const socket = await tlsHandshake(port, ['h2'])
   return new X509Certificate(socket.getPeerCertificate(true).raw).serialNumber
 }
 
@@ -122,7 +122,7 @@ describe('TLS on the shared port', () => {
     expect(await rpc.unary(address, get, message)).toEqual(Buffer.from(message))
     const client = new Client(address, credentials.createSsl(Buffer.from(authority.cert)))
     undo.push(() => client.close())
-    const answer = await new Promise((resolve, reject) =>
+    const response = await new Promise((resolve, reject) =>
       client.makeUnaryRequest(
         get.path,
         (bytes: Uint8Array) => Buffer.from(bytes),
@@ -131,65 +131,65 @@ describe('TLS on the shared port', () => {
         (error, bytes) => (error ? reject(error) : resolve(bytes)),
       ),
     )
-    expect(answer).toEqual(Buffer.from(message))
+    expect(response).toEqual(Buffer.from(message))
     expect(await httpsText(server.port)).toBe('http1')
     // First with curl's ALPN list, then without ALPN.
-    expect((await shake(server.port, ['h2', 'http/1.1'])).alpnProtocol).toBe('http/1.1')
-    expect((await shake(server.port, ['h2'])).alpnProtocol).toBe('h2')
-    const silent = await shake(server.port)
+    expect((await tlsHandshake(server.port, ['h2', 'http/1.1'])).alpnProtocol).toBe('http/1.1')
+    expect((await tlsHandshake(server.port, ['h2'])).alpnProtocol).toBe('h2')
+    const silent = await tlsHandshake(server.port)
     silent.write('GET / HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n')
     const chunks: Buffer[] = []
     for await (const chunk of silent) chunks.push(chunk)
     expect(Buffer.concat(chunks).toString()).toMatch(/^HTTP\/1.1 200[\s\S]*http1$/)
-    const unnamed = await shake(server.port)
+    const unnamed = await tlsHandshake(server.port)
     const session = connectHttp2(`https://${address}`, { createConnection: () => unnamed })
     await new Promise((resolve) => session.once('remoteSettings', resolve))
     session.destroy()
   })
 
   it('is not mistaken for another server, and rejects plaintext', async () => {
-    const { address, refusals } = await serve()
+    const { address, rejections } = await serve()
     const wrongAuthority = await failureOf(channel({ caPath: foreignCa }).unary(address, get, message))
     expect(wrongAuthority).toMatchObject({ status: rpcStatus.unavailable })
     expect(wrongAuthority.message).toMatch(/certificate|self.signed|verify/)
-    const wrongName = await failureOf(channel({ caPath: ca, serverName: 'somebody-else' }).unary(address, get, message))
+    const wrongName = await failureOf(channel({ caPath: ca, serverName: 'other-host' }).unary(address, get, message))
     expect(wrongName).toMatchObject({ status: rpcStatus.unavailable })
     expect(await channel({ caPath: ca, serverName: 'server' }).unary(address, get, message)).toHaveLength(3)
     const cleartext = grpcRpc({ clock, random: systemRandom() })
     undo.push(() => cleartext.close())
     expect(await failureOf(cleartext.unary(address, get, message))).toMatchObject({ status: rpcStatus.unavailable })
-    expect(refusals.length).toBeGreaterThan(0)
+    expect(rejections.length).toBeGreaterThan(0)
   })
 
   it('requires client certificates and accepts only allowed ones', async () => {
-    const { server, address, refusals } = await serve({ mutual: true, allowed: ['client-a', 'client-b'] })
+    const { server, address, rejections } = await serve({ mutual: true, allowed: ['client-a', 'client-b'] })
     const a = await files('client-a', await authority.issue({ name: 'client-a' }))
     expect(await channel({ caPath: ca, ...a }).unary(address, get, message)).toHaveLength(3)
-    const refused = {
+    const rejected = {
       'no certificate': {},
       'another name': await files('client-c', await authority.issue({ name: 'client-c' })),
       'another authority': await files('client-x', await foreign.issue({ name: 'client-a' })),
       expired: await files('expired', await authority.issue({ name: 'client-a', validFromDays: -3, validToDays: -2 })),
     }
-    for (const [why, own] of Object.entries(refused)) {
-      const before = refusals.length
+    for (const [why, own] of Object.entries(rejected)) {
+      const before = rejections.length
       const error = await failureOf(channel({ caPath: ca, ...own }).unary(address, get, message))
       expect(error, why).toMatchObject({ status: rpcStatus.unavailable })
-      expect(refusals.length, why).toBe(before + 1)
+      expect(rejections.length, why).toBe(before + 1)
       if (why === 'no certificate') expect(error.message).toMatch(/alert certificate required/)
     }
-    expect(refusals[0]).toMatch(/did not return a certificate/)
-    expect(refusals[1]).toBe('common name "client-c" is not allowed')
-    expect(refusals[2]).toMatch(/^client certificate rejected: /)
-    expect(refusals[3]).toBe('client certificate rejected: CERT_HAS_EXPIRED')
+    expect(rejections[0]).toMatch(/did not return a certificate/)
+    expect(rejections[1]).toBe('common name "client-c" is not allowed')
+    expect(rejections[2]).toMatch(/^client certificate rejected: /)
+    expect(rejections[3]).toBe('client certificate rejected: CERT_HAS_EXPIRED')
     await expect(httpsText(server.port)).rejects.toThrow()
   })
 
   it('can pass clients without a certificate to the HTTP/1.1 handler, while denying them gRPC', async () => {
-    const { server, address, refusals } = await serve({
+    const { server, address, rejections } = await serve({
       mutual: true,
       allowed: ['client-a'],
-      http1AdmitsStrangers: true,
+      http1AllowsUnauthenticated: true,
     })
     const a = await authority.issue({ name: 'client-a' })
     expect(await httpsText(server.port)).toBe('http1')
@@ -204,14 +204,14 @@ describe('TLS on the shared port', () => {
       const error = await failureOf(channel({ caPath: ca, ...own }).unary(address, get, message))
       expect(error).toMatchObject({ status: rpcStatus.unavailable })
     }
-    expect(refusals).toEqual([
+    expect(rejections).toEqual([
       expect.stringMatching(/^client certificate missing or rejected/),
       'common name "client-c" is not allowed',
     ])
   })
 
   it('recognizes the certificate of a resumed session, and does not authorize one that had none', async () => {
-    const { server } = await serve({ mutual: true, http1AdmitsStrangers: true })
+    const { server } = await serve({ mutual: true, http1AllowsUnauthenticated: true })
     const own = await authority.issue({ name: 'client-a' })
     for (const [certificate, expected] of [
       [{}, 'http1'],
@@ -220,7 +220,7 @@ describe('TLS on the shared port', () => {
       const agent = new Agent({ keepAlive: false, maxCachedSessions: 10 })
       undo.push(() => agent.destroy())
       const reused: boolean[] = []
-      const ask = () =>
+      const fetchNames = () =>
         new Promise<string>((resolve, reject) => {
           const options = { host: '127.0.0.1', port: server.port, ca: authority.cert, agent, ...certificate }
           const request = httpsRequest(options, (response) => {
@@ -229,7 +229,7 @@ describe('TLS on the shared port', () => {
           })
           request.on('error', reject).end()
         })
-      expect([await ask(), await ask()]).toEqual([expected, expected])
+      expect([await fetchNames(), await fetchNames()]).toEqual([expected, expected])
       expect(reused).toEqual([false, true])
     }
   })
@@ -248,24 +248,24 @@ describe('TLS on the shared port', () => {
       hasEnded = true
     })
     await echoed()
-    const before = await shownSerial(server.port)
+    const before = await presentedSerial(server.port)
     const next = await authority.issue({ name: 'server' })
     // A new certificate is unusable until its key arrives, so the old pair stays in use.
     await writeFile(own.certPath, next.cert)
-    expect(await shownSerial(server.port)).toBe(before)
-    expect(await shownSerial(server.port)).toBe(before)
+    expect(await presentedSerial(server.port)).toBe(before)
+    expect(await presentedSerial(server.port)).toBe(before)
     expect(unusable.map((error) => error.paths)).toEqual([[own.certPath, own.keyPath]])
     await writeFile(own.keyPath, next.key)
-    expect(await shownSerial(server.port)).toBe(new X509Certificate(next.cert).serialNumber)
+    expect(await presentedSerial(server.port)).toBe(new X509Certificate(next.cert).serialNumber)
     await writeFile(own.certPath, 'no certificate at all')
-    expect(await shownSerial(server.port)).toBe(new X509Certificate(next.cert).serialNumber)
+    expect(await presentedSerial(server.port)).toBe(new X509Certificate(next.cert).serialNumber)
     expect(unusable).toHaveLength(2)
     expect(await echoed()).toHaveLength(3)
     expect(hasEnded).toBe(false)
   })
 
   it('fails to start with unusable files', async () => {
-    const deps = { onRefused: () => {}, onUnusableFiles: () => {} }
+    const deps = { onRejected: () => {}, onReloadError: () => {} }
     const missing = {
       certPath: directory.path('missing.pem'),
       keyPath: directory.path('missing.key'),

@@ -12,7 +12,7 @@ describe('stores over gRPC on loopback', () => {
       async create() {
         const network = new StoreNetwork(systemRandom(), {
           maxQueueCount: limits.maxQueueCount,
-          maxSendingCount: limits.maxSnapshotCount,
+          maxConcurrentSnapshotSends: limits.maxSnapshotCount,
         })
         return {
           connect: (storeId) => network.connect(storeId),

@@ -8,13 +8,13 @@ import { StoreNetwork } from './store-network.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
 
-function listener(): TransportReceiver & { readonly heard: string[] } {
-  const heard: string[] = []
+function listener(): TransportReceiver & { readonly received: string[] } {
+  const received: string[] = []
   return {
-    heard,
-    onMessage: (from, message) => heard.push(`${from} ${new TextDecoder().decode(message)}`),
+    received,
+    onMessage: (from, message) => received.push(`${from} ${new TextDecoder().decode(message)}`),
     onSnapshot: async () => {},
-    onUnreachable: (storeId) => heard.push(`unreachable ${storeId}`),
+    onUnreachable: (storeId) => received.push(`unreachable ${storeId}`),
   }
 }
 
@@ -28,27 +28,25 @@ afterEach(() => network.close())
 describe('the store handshake', () => {
   it('with a store of another cluster is rejected by both sides', async () => {
     const [one, two] = [await network.connect(1), await network.connect(2, { clusterId: 8n })]
-    const heard = listener()
+    const received = listener()
     one.start(listener())
-    two.start(heard)
+    two.start(received)
     one.send(2, 5, bytes('x'))
     await network.settle()
-    expect(heard.heard).toEqual([])
-    expect(network.troubles).toEqual([
-      expect.stringMatching(/1 with 2: cluster ID mismatch.*of cluster 8.*of cluster 7/),
-    ])
+    expect(received.received).toEqual([])
+    expect(network.errors).toEqual([expect.stringMatching(/1 with 2: cluster ID mismatch.*in cluster 8.*in cluster 7/)])
   })
 
   it('is rejected when a different store has taken over the address', async () => {
     const [one, two] = [await network.connect(1), await network.connect(2)]
-    const heard = listener()
+    const received = listener()
     one.start(listener())
-    two.start(heard)
+    two.start(received)
     network.addresses.set(3, network.addresses.get(2)!)
     one.send(3, 5, bytes('x'))
     await network.settle()
-    expect(heard.heard).toEqual([])
-    expect(network.troubles).toEqual(['1 with 3: store ID mismatch: expected store 3 at this address, but found store 2'])
+    expect(received.received).toEqual([])
+    expect(network.errors).toEqual(['1 with 3: store ID mismatch: expected store 3 at this address, but found store 2'])
   })
 
   it('is rejected for a duplicate store ID', async () => {
@@ -60,11 +58,11 @@ describe('the store handshake', () => {
     network.addresses.set(3, network.addresses.get(2)!)
     one.send(3, 5, bytes('x'))
     await network.settle()
-    expect(network.troubles[0]).toMatch(/expected store 3 at this address, but found store 2/)
+    expect(network.errors[0]).toMatch(/expected store 3 at this address, but found store 2/)
     network.addresses.set(4, network.addresses.get(2)!)
     expect(await one.sendSnapshot(2, 5, bytes('h'), { async *open() {} })).toBe('unreachable')
     await network.settle()
-    expect(network.troubles.at(-1)).toMatch(/duplicate store ID 2/)
+    expect(network.errors.at(-1)).toMatch(/duplicate store ID 2/)
   })
 
   it('prevents sending to a TiKV store, and reports that store', async () => {
@@ -83,19 +81,19 @@ describe('the store handshake', () => {
     one.send(9, 5, bytes('x'))
     await network.settle()
     expect(wasFed).toBe(false)
-    expect(network.troubles[0]).toMatch(/store 9 at 127\.0\.0\.1:\d+ is not a StrataKV store/)
+    expect(network.errors[0]).toMatch(/store 9 at 127\.0\.0\.1:\d+ is not a StrataKV store/)
     await tikv.close(0)
   })
 
   it('rejects messages from a TiKV store with the reason', async () => {
     const one = await network.connect(1)
-    const heard = listener()
-    one.start(heard)
+    const received = listener()
+    one.start(received)
     const rpc = grpcRpc({ clock: network.clock, random: systemRandom() })
     const stream = rpc.stream(network.addresses.get(1)!, tikvMethods.raft)
     const ended = new Promise<string | undefined>((resolve) => stream.onEnd((error) => resolve(error?.message)))
     expect(await ended).toMatch(/only accepts Raft messages from other StrataKV stores/)
-    expect(heard.heard).toEqual([])
+    expect(received.received).toEqual([])
     await rpc.close()
   })
 
@@ -108,7 +106,7 @@ describe('the store handshake', () => {
       {
         clock,
         methods: [
-          unary({ ...introduceMethodOf(), kind: 'unary' }, () => bytes('7 9 1')),
+          unary({ ...handshakeMethodOf(), kind: 'unary' }, () => bytes('7 9 1')),
           streaming(tikvMethods.batchRaft, (stream) => {
             stream.onMessage((message) => got.push(...message.msgs.map(({ regionId }) => regionId)))
             stream.onHalfClose(() => stream.write(Done.create({})))
@@ -129,7 +127,7 @@ describe('the store handshake', () => {
 })
 
 it('limits concurrent incoming snapshots, and reports busy to the next sender', async () => {
-  const limited = new StoreNetwork(systemRandom(), { maxReceivingCount: 1 })
+  const limited = new StoreNetwork(systemRandom(), { maxConcurrentSnapshotReceives: 1 })
   const [one, two, three] = [await limited.connect(1), await limited.connect(2), await limited.connect(3)]
   let [begun, letGo] = [() => {}, () => {}]
   const isBegun = new Promise<void>((resolve) => {
@@ -156,20 +154,20 @@ it('limits concurrent incoming snapshots, and reports busy to the next sender', 
   await isBegun
   expect(await two.sendSnapshot(3, 6, bytes('h'), content)).toBe('busy')
   letGo()
-  expect(await first).toBe('taken')
-  expect(await two.sendSnapshot(3, 6, bytes('h'), content)).toBe('taken')
+  expect(await first).toBe('accepted')
+  expect(await two.sendSnapshot(3, 6, bytes('h'), content)).toBe('accepted')
   await limited.close()
 })
 
-function introduceMethodOf() {
+function handshakeMethodOf() {
   const opaque = { encode: (value: Uint8Array) => value, decode: (value: Uint8Array) => value }
   return { path: '/stratakv.Stores/Introduce', request: opaque, response: opaque }
 }
 
 it('reports each loss of a store that recovers in between', async () => {
   const one = await network.connect(1)
-  const heard = listener()
-  one.start(heard)
+  const received = listener()
+  one.start(received)
   for (const lossCount of [1, 2]) {
     const two = await network.connect(2)
     two.start(listener())
@@ -178,25 +176,25 @@ it('reports each loss of a store that recovers in between', async () => {
     await network.clock.advance(2000)
     await two.close()
     await network.settle()
-    expect(heard.heard).toEqual(Array(lossCount).fill('unreachable 2'))
-    expect(network.troubles).toEqual(Array(lossCount).fill('1 with 2: shutting down'))
+    expect(received.received).toEqual(Array(lossCount).fill('unreachable 2'))
+    expect(network.errors).toEqual(Array(lossCount).fill('1 with 2: shutting down'))
     await network.clock.advance(2000)
   }
 })
 
 it('reports a store that is not listening only on the second attempt, because a new one may be late', async () => {
   const one = await network.connect(1)
-  const heard = listener()
-  one.start(heard)
+  const received = listener()
+  one.start(received)
   // Nothing listens on port 1.
   network.addresses.set(2, '127.0.0.1:1')
-  for (const troubles of [[], [expect.stringMatching(/^1 with 2: cannot connect to 127\.0\.0\.1:1/)]]) {
+  for (const errors of [[], [expect.stringMatching(/^1 with 2: cannot connect to 127\.0\.0\.1:1/)]]) {
     one.send(2, 5, bytes('x'))
     await network.settle()
-    expect(network.troubles).toEqual(troubles)
+    expect(network.errors).toEqual(errors)
     await network.clock.advance(1000)
   }
-  expect(heard.heard).toEqual(['unreachable 2'])
+  expect(received.received).toEqual(['unreachable 2'])
 })
 
 it('reaches a store that PD did not know at first', async () => {
@@ -207,7 +205,7 @@ it('reaches a store that PD did not know at first', async () => {
     one.send(2, 5, bytes('lost'))
     await network.clock.advance(5000)
   }
-  expect(reports.heard).toContain('unreachable 2')
+  expect(reports.received).toContain('unreachable 2')
   const late = await network.connect(2)
   await new Promise((resolve) => {
     late.start({ ...two, onMessage: resolve })

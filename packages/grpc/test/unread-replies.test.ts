@@ -11,17 +11,17 @@ describe('unread replies', () => {
   it('are counted in total and per connection, and resume a waiting stream below the limit', () => {
     const unread = new UnreadReplies({ total: new ByteQuota(100), maxConnectionBytes: 40 })
     unread.sent('a:1', 30)
-    expect(unread.isOver('a:1')).toBe(false)
+    expect(unread.isOverLimit('a:1')).toBe(false)
     unread.sent('a:1', 30)
-    expect([unread.isOver('a:1'), unread.isOver('b:1')]).toEqual([true, false])
-    let roomCount = 0
-    unread.whenUnder('a:1', () => roomCount++)
-    unread.gone('a:1', 10)
-    expect(roomCount).toBe(0)
-    unread.gone('a:1', 20)
-    expect(roomCount).toBe(1)
-    unread.gone('a:1', 30)
-    expect([roomCount, unread.totalBytes]).toEqual([1, 0])
+    expect([unread.isOverLimit('a:1'), unread.isOverLimit('b:1')]).toEqual([true, false])
+    let notifyCount = 0
+    unread.whenBelowLimit('a:1', () => notifyCount++)
+    unread.release('a:1', 10)
+    expect(notifyCount).toBe(0)
+    unread.release('a:1', 20)
+    expect(notifyCount).toBe(1)
+    unread.release('a:1', 30)
+    expect([notifyCount, unread.totalBytes]).toEqual([1, 0])
   })
 
   it('block only the heavy consumers once half of the quota is used', () => {
@@ -30,11 +30,11 @@ describe('unread replies', () => {
     expect(unread.blocking).toEqual([])
     unread.sent('c:1', 2)
     expect(unread.blocking).toEqual(['a:1', 'b:1'])
-    expect(['a:1', 'c:1', 'd:1'].map((connection) => unread.isOver(connection))).toEqual([true, false, false])
-    const stop = unread.whenUnder('a:1', () => expect.unreachable('the wait was canceled'))
+    expect(['a:1', 'c:1', 'd:1'].map((connection) => unread.isOverLimit(connection))).toEqual([true, false, false])
+    const stop = unread.whenBelowLimit('a:1', () => expect.unreachable('the wait was canceled'))
     stop()
-    unread.gone('b:1', 24)
-    expect([unread.isOver('a:1'), unread.blocking]).toEqual([false, []])
+    unread.release('b:1', 24)
+    expect([unread.isOverLimit('a:1'), unread.blocking]).toEqual([false, []])
   })
 
   it('cause a connection to be closed when it blocks others and reads nothing', async () => {
@@ -133,12 +133,12 @@ function call(session: ClientHttp2Session, path: string): ClientHttp2Stream {
 /** The gRPC status, from the trailers or, for a call that was rejected immediately, from the headers. */
 function statusOf(stream: ClientHttp2Stream): Promise<string> {
   return new Promise((resolve, reject) => {
-    const look = (headers: object) => {
+    const check = (headers: object) => {
       const found = (headers as Record<string, unknown>)['grpc-status']
       if (found !== undefined) resolve(String(found))
     }
-    stream.on('response', look)
-    stream.on('trailers', look)
+    stream.on('response', check)
+    stream.on('trailers', check)
     stream.on('error', reject)
     stream.on('close', () => resolve('none'))
   })
@@ -148,11 +148,11 @@ describe('a client that sends many requests and reads nothing', () => {
   it('has further calls rejected while others are served, and its replies are freed when it disconnects', async () => {
     const { server, session } = await start()
     const calls = Array.from({ length: 100 }, () => call(session, '/test.Blob/Get'))
-    const refused = await Promise.race([
-      Promise.any(calls.map(async (each) => expect(await statusOf(each)).toBe('14'))).then(() => 'refused'),
+    const rejected = await Promise.race([
+      Promise.any(calls.map(async (each) => expect(await statusOf(each)).toBe('14'))).then(() => 'rejected'),
       new Promise((resolve) => session.once('close', () => resolve('closed'))),
     ])
-    expect(refused).toBe('refused')
+    expect(rejected).toBe('rejected')
     await expect.poll(() => server.unreadReplyBytes).toBeGreaterThanOrEqual(maxConnectionBytes)
     expect(server.unreadReplyBytes).toBeLessThan(maxConnectionBytes + replyBytes)
 

@@ -152,14 +152,14 @@ async function polls(engine: KvEngine, what: string): Promise<void> {
   for (let poll = 0; poll < pollCount; poll++) {
     await sleep(clock, 5)
     const start = clock.now()
-    engine.flowSignals!.debts()
+    engine.flowSignals!.backlogs()
     times.push((clock.now() - start) * 1000)
   }
   times.sort((left, right) => left - right)
   const mean = times.reduce((sum, time) => sum + time, 0) / pollCount
   const [high, most] = [0.99, 1].map((share) => times[Math.floor(share * (pollCount - 1))]!)
-  const figures = [mean, high!, most!].map((time) => time.toFixed(0)).join(', ')
-  console.log(`${`poll of the flow signals, ${what}: mean, p99, max`.padEnd(64)}${figures} us`)
+  const summary = [mean, high!, most!].map((time) => time.toFixed(0)).join(', ')
+  console.log(`${`poll of the flow signals, ${what}: mean, p99, max`.padEnd(64)}${summary} us`)
 }
 
 async function flowSignals(engine: KvEngine): Promise<void> {

@@ -2,13 +2,13 @@ import { copyFile, cp, link, mkdir, readdir, readFile, rename, stat, symlink, wr
 import { join, resolve } from 'node:path'
 import { type Checksum, checkArgument, is, type KvEngine } from '@stratakv/core'
 import { ClassicLevel } from 'classic-level'
-import { checkLog, checkTable, type FileFault, markDamagedBlocks } from './file-check.ts'
+import { checkLog, checkTable, type FileFault, markCorruptBlocks } from './file-check.ts'
 import { openLevelEngine } from './level-engine.ts'
 import { fromLevelError } from './level-errors.ts'
 import { syncDirectory } from './write-ahead-log.ts'
 
 /** A corrupt file, with its first fault. */
-export interface DamagedFile extends FileFault {
+export interface CorruptFile extends FileFault {
   readonly name: string
 }
 
@@ -28,7 +28,7 @@ export async function inspectLevelFiles(
   options: { readonly checksum: Checksum },
   path: string,
   onProgress: (bytesDone: number, bytesTotal: number) => void = () => {},
-): Promise<DamagedFile[]> {
+): Promise<CorruptFile[]> {
   checkArgument('options', options, optionsCheck)
   checkArgument('path', path, is.string)
   checkArgument('onProgress', onProgress, is.function)
@@ -44,20 +44,20 @@ async function inspect(
   checksum: Checksum,
   path: string,
   onProgress: (bytesDone: number, bytesTotal: number) => void,
-): Promise<DamagedFile[]> {
+): Promise<CorruptFile[]> {
   const names = (await readdir(path)).filter((name) => tablePattern.test(name) || logPattern.test(name)).sort()
   const sizes = await Promise.all(names.map(async (name) => (await stat(join(path, name))).size))
   const bytesTotal = sizes.reduce((total, size) => total + size, 0)
   let bytesDone = 0
-  const damaged: DamagedFile[] = []
+  const corrupt: CorruptFile[] = []
   for (const [index, name] of names.entries()) {
     const file = await readFile(join(path, name))
     const fault = tablePattern.test(name) ? checkTable(checksum, file) : checkLog(checksum, file)
-    if (fault !== undefined) damaged.push({ name, ...fault })
+    if (fault !== undefined) corrupt.push({ name, ...fault })
     bytesDone += sizes[index]!
     onProgress(bytesDone, bytesTotal)
   }
-  return damaged
+  return corrupt
 }
 
 /**
@@ -90,17 +90,17 @@ export async function openLevelCopy(path: string, scratch: string): Promise<KvEn
  *
  * @throws FileIoError, NoSpaceError
  */
-export async function keepLevelDatabase(path: string, keep: string): Promise<void> {
+export async function backUpLevelDatabase(path: string, backupPath: string): Promise<void> {
   checkArgument('path', path, is.string)
-  checkArgument('keep', keep, is.string)
+  checkArgument('backupPath', backupPath, is.string)
   try {
-    await mkdir(keep)
+    await mkdir(backupPath)
     for (const name of await readdir(path)) {
-      const [from, to] = [join(path, name), join(keep, name)]
+      const [from, to] = [join(path, name), join(backupPath, name)]
       if (tablePattern.test(name)) await link(from, to).catch(() => copyFile(from, to))
       else await cp(from, to, { recursive: true })
     }
-    await syncDirectory(keep)
+    await syncDirectory(backupPath)
   } catch (thrown) {
     throw fromLevelError(path, 'copy', thrown)
   }
@@ -115,17 +115,17 @@ export async function keepLevelDatabase(path: string, keep: string): Promise<voi
 export async function repairLevelDatabase(
   options: { readonly checksum: Checksum },
   path: string,
-  keep: string,
+  backupPath: string,
 ): Promise<void> {
   checkArgument('options', options, optionsCheck)
   checkArgument('path', path, is.string)
-  checkArgument('keep', keep, is.string)
+  checkArgument('backupPath', backupPath, is.string)
   const { checksum } = options
-  await keepLevelDatabase(path, keep)
+  await backUpLevelDatabase(path, backupPath)
   try {
     for (const name of (await readdir(path)).filter((file) => tablePattern.test(file))) {
       const table = join(path, name)
-      const marked = markDamagedBlocks(checksum, await readFile(table))
+      const marked = markCorruptBlocks(checksum, await readFile(table))
       if (marked === undefined) continue
       // Write a new file, because the old one may be hard-linked into the backup.
       await writeFile(`${table}.new`, marked, { flush: true })

@@ -1,5 +1,5 @@
-import type { Checksum } from '@stratakv/core'
-import { SnappyFault, unpackSnappy } from './snappy.ts'
+import { type Checksum, VarintCursor } from '@stratakv/core'
+import { decompressSnappy, SnappyFault } from './snappy.ts'
 
 // Verifies the checksums of LevelDB's files without using LevelDB, which modifies and removes files on open. The
 // formats are described in doc/table_format.md and doc/log_format.md of google/leveldb.
@@ -45,7 +45,7 @@ const unusableCodec = 0x7f
  * because it verifies no checksums, even during repair. Returns `undefined` if no block is corrupt, or if the index
  * block is.
  */
-export function markDamagedBlocks(checksum: Checksum, file: Uint8Array): Uint8Array | undefined {
+export function markCorruptBlocks(checksum: Checksum, file: Uint8Array): Uint8Array | undefined {
   const blocks = walkTable(checksum, file).map(({ block }) => block)
   if (blocks.length === 0 || blocks.includes(undefined)) return undefined
   // Not `slice`, which returns a view if the file is a Buffer.
@@ -55,7 +55,8 @@ export function markDamagedBlocks(checksum: Checksum, file: Uint8Array): Uint8Ar
 }
 
 function walkTable(checksum: Checksum, file: Uint8Array): BlockFault[] {
-  if (file.length < footerBytes) return [new BlockFault(0, `file of ${file.length} bytes is too short for an SST footer`)]
+  if (file.length < footerBytes)
+    return [new BlockFault(0, `file of ${file.length} bytes is too short for an SST footer`)]
   const footerStart = file.length - footerBytes
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   const magic = [view.getUint32(file.length - 8, true), view.getUint32(file.length - 4, true)]
@@ -115,7 +116,7 @@ function readBlock(
   if (codec === codecNone) return stored
   if (codec !== codecSnappy) throw fault(`unknown block compression type ${codec}`)
   try {
-    return unpackSnappy(stored, maxBlockBytes)
+    return decompressSnappy(stored, maxBlockBytes)
   } catch (error) {
     if (!(error instanceof SnappyFault)) throw error
     throw fault(`failed to decompress block: ${error.message}`)
@@ -147,7 +148,7 @@ export function checkLog(checksum: Checksum, file: Uint8Array): FileFault | unde
   const fault = (offset: number, detail: string): FileFault => ({
     offset,
     detail,
-    isTail: !hasSoundRecord(checksum, file, nextBlock(offset)),
+    isTail: !hasValidRecord(checksum, file, nextBlock(offset)),
   })
   let at = 0
   while (at < file.length) {
@@ -179,19 +180,19 @@ export function checkLog(checksum: Checksum, file: Uint8Array): FileFault | unde
 
 /** Whether a valid record follows the one at `at`: directly after it, if its length is right, or in a later block. */
 function isFollowed(checksum: Checksum, file: Uint8Array, at: number, length: number): boolean {
-  return isSoundAt(checksum, file, at + logHeaderBytes + length) || hasSoundRecord(checksum, file, nextBlock(at))
+  return isValidRecordAt(checksum, file, at + logHeaderBytes + length) || hasValidRecord(checksum, file, nextBlock(at))
 }
 
 /**
  * Whether one of the blocks from `from` on begins with a valid record. Each block begins with a record, so earlier
  * corruption does not matter.
  */
-function hasSoundRecord(checksum: Checksum, file: Uint8Array, from: number): boolean {
-  for (let at = from; at < file.length; at += logBlockBytes) if (isSoundAt(checksum, file, at)) return true
+function hasValidRecord(checksum: Checksum, file: Uint8Array, from: number): boolean {
+  for (let at = from; at < file.length; at += logBlockBytes) if (isValidRecordAt(checksum, file, at)) return true
   return false
 }
 
-function isSoundAt(checksum: Checksum, file: Uint8Array, at: number): boolean {
+function isValidRecordAt(checksum: Checksum, file: Uint8Array, at: number): boolean {
   if (at + logHeaderBytes > file.length) return false
   const view = new DataView(file.buffer, file.byteOffset + at, logHeaderBytes)
   const end = at + logHeaderBytes + view.getUint16(4, true)
@@ -211,28 +212,22 @@ function unmask(masked: number): number {
 }
 
 /** Reads numbers from a block. @throws BlockFault with the block's offset in the file */
-export class Cursor {
-  at = 0
-  readonly #bytes: Uint8Array
+export class Cursor extends VarintCursor {
   readonly #offset: number
 
   constructor(bytes: Uint8Array, offset: number) {
-    this.#bytes = bytes
+    super()
+    this.reset(bytes, 0, bytes.length)
     this.#offset = offset
   }
 
   get isAtEnd(): boolean {
-    return this.at >= this.#bytes.length
+    return this.at >= this.end
   }
 
   varint(): number {
-    let value = 0
-    for (let scale = 1; scale <= 2 ** 49; scale *= 128) {
-      const byte = this.#bytes[this.at++]
-      if (byte === undefined) break
-      value += (byte & 0x7f) * scale
-      if (byte < 0x80) return value
-    }
+    const value = this.next()
+    if (value >= 0) return value
     throw new BlockFault(this.#offset, 'truncated index entry')
   }
 
@@ -241,7 +236,7 @@ export class Cursor {
   }
 
   skip(byteCount: number): void {
-    if (byteCount < 0 || this.at + byteCount > this.#bytes.length) {
+    if (byteCount < 0 || this.at + byteCount > this.end) {
       throw new BlockFault(this.#offset, 'truncated index entry')
     }
     this.at += byteCount

@@ -5,9 +5,9 @@
  * @packageDocumentation
  */
 export {
-  type DamagedFile,
+  backUpLevelDatabase,
+  type CorruptFile,
   inspectLevelFiles,
-  keepLevelDatabase,
   openLevelCopy,
   repairLevelDatabase,
 } from './database-inspection.ts'

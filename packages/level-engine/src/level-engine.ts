@@ -57,7 +57,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
   /** The version that new readers share. Undefined if there is none yet, or if the database has changed since the last one. */
   #current: LevelVersion | undefined
   /** True while LevelDB is writing. */
-  #changing = false
+  #isWriting = false
   #closing: Promise<void> | undefined
 
   constructor({ db, log, flowSignals }: OpenedDatabase, path: string, reads: ReadMode) {
@@ -80,7 +80,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
     checkBytes('key', key)
     this.#checkOpen()
     const encoded = diskKey(cf, key)
-    if (!this.#changing) return read(this, encoded)
+    if (!this.#isWriting) return read(this, encoded)
     // During a write, a read without a snapshot may already see it while a snapshot does not. All readers therefore
     // use the same version. Otherwise a caller could see a write with one kind of read and then miss it with another.
     const version = this.acquireVersion()
@@ -104,7 +104,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
     checkArgument('cf', cf, is.columnFamily)
     checkArgument('options', options, iterateOptionsCheck)
     this.#checkOpen()
-    return makeIterator(this, this, this.acquireVersion(), cf, options)
+    return createIterator(this, this, this.acquireVersion(), cf, options)
   }
 
   write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
@@ -132,7 +132,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
       checkBytes('start', start)
       checkBytes('end', end)
       checkArgument('options', options, engineWriteOptionsCheck)
-      return this.flowSignals.countRangeDeletion(this.#queue.removeRange(cf, start, end, options))
+      return this.flowSignals.countRangeDeletion(this.#queue.deleteRange(cf, start, end, options))
     })
   }
 
@@ -169,19 +169,19 @@ class LevelEngine implements KvEngine, IteratorOwner {
     if (this.#current === undefined) {
       this.#current = new LevelVersion(this.db)
       // While LevelDB writes, the data may change between two reads, so the version needs a real snapshot immediately.
-      if (this.#changing) this.#current.makeSnapshot()
+      if (this.#isWriting) this.#current.receiveSnapshot()
     }
     this.#current.acquire()
     return this.#current
   }
 
   #beforeChange(): void {
-    this.#changing = true
+    this.#isWriting = true
     if (this.#current?.pin() === false) this.#dropVersion()
   }
 
   #afterChange(): void {
-    this.#changing = false
+    this.#isWriting = false
     this.#dropVersion()
   }
 
@@ -242,7 +242,7 @@ class LevelEngineSnapshot implements EngineSnapshot, IteratorOwner {
     checkArgument('options', options, iterateOptionsCheck)
     const version = this.#open()
     version.acquire()
-    return makeIterator(this.#engine, this, version, cf, options)
+    return createIterator(this.#engine, this, version, cf, options)
   }
 
   release(): void {
@@ -266,14 +266,14 @@ type Source = Pick<LevelEngine, 'db' | 'path' | 'reads'>
  * Reads a value. The caller may release `version` immediately, because LevelDB keeps the snapshot of a running read.
  */
 function read(source: Source, encoded: Uint8Array, version?: LevelVersion): MaybePromise<Uint8Array | undefined> {
-  return source.reads === 'inline' ? readNow(source, encoded, version) : readThreaded(source, encoded, version)
+  return source.reads === 'inline' ? readInline(source, encoded, version) : readThreaded(source, encoded, version)
 }
 
-function readNow(source: Source, encoded: Uint8Array, version?: LevelVersion): Uint8Array | undefined {
+function readInline(source: Source, encoded: Uint8Array, version?: LevelVersion): Uint8Array | undefined {
   const snapshot = version?.snapshot
   try {
     // abstract-level is faster without an options object.
-    return snapshot === undefined ? source.db.getSync(encoded) : source.db.getSync(encoded, viewsOf(snapshot))
+    return snapshot === undefined ? source.db.getSync(encoded) : source.db.getSync(encoded, readOptions(snapshot))
   } catch (thrown) {
     throw fromLevelError(source.path, 'read', thrown)
   }
@@ -289,7 +289,7 @@ async function readThreaded(
   version?: LevelVersion,
 ): Promise<Uint8Array | undefined> {
   try {
-    return await source.db.get(encoded, viewsOf(version?.snapshot))
+    return await source.db.get(encoded, readOptions(version?.snapshot))
   } catch (thrown) {
     throw fromLevelError(source.path, 'read', thrown)
   }
@@ -305,7 +305,7 @@ function readMany(
 ): MaybePromise<(Uint8Array | undefined)[]> {
   if (source.reads === 'threaded') return readManyThreaded(source, version, cf, keys).finally(done)
   try {
-    return keys.map((key) => readNow(source, diskKey(cf, key), version))
+    return keys.map((key) => readInline(source, diskKey(cf, key), version))
   } finally {
     done()
   }
@@ -319,7 +319,7 @@ async function readManyThreaded(
 ): Promise<(Uint8Array | undefined)[]> {
   const encoded = keys.map((key) => diskKey(cf, key))
   try {
-    return await source.db.getMany(encoded, viewsOf(version.snapshot))
+    return await source.db.getMany(encoded, readOptions(version.snapshot))
   } catch (thrown) {
     throw fromLevelError(source.path, 'read', thrown)
   }
@@ -332,12 +332,12 @@ interface ViewOptions {
 }
 
 /** Options for a read. They include the encodings, because abstract-level would otherwise copy the options for each read. */
-function viewsOf(snapshot: LevelSnapshot | undefined): ViewOptions {
+function readOptions(snapshot: LevelSnapshot | undefined): ViewOptions {
   const encodings = { keyEncoding: 'view', valueEncoding: 'view' } as const
   return snapshot === undefined ? encodings : { snapshot, ...encodings }
 }
 
-function makeIterator(
+function createIterator(
   source: Source,
   owner: IteratorOwner,
   version: LevelVersion,

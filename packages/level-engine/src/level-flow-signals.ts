@@ -1,7 +1,7 @@
 import { fstatSync } from 'node:fs'
 import { type FileHandle, open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { columnFamilies, type EngineBrakes, type FlowSignals, type TreeDebt } from '@stratakv/core'
+import { type CompactionBacklog, columnFamilies, type FlowSignals, type WriteStallThresholds } from '@stratakv/core'
 import { estimatePendingBytes } from './level-sizes.ts'
 import { LevelTables } from './level-tables.ts'
 
@@ -15,12 +15,12 @@ import { LevelTables } from './level-tables.ts'
  */
 export class LevelFlowSignals implements FlowSignals {
   /** At 8 level-0 files, LevelDB delays each write by 1 ms. At 12, writes stall when the memtable is full. */
-  readonly brakes: EngineBrakes = { level0Files: { slow: 8, stop: 12 } }
+  readonly stallThresholds: WriteStallThresholds = { level0Files: { slow: 8, stop: 12 } }
   readonly #manifest: FileHandle
   readonly #tables = new LevelTables()
   /** MANIFEST offset up to which `#tables` is current. */
   #offset = 0
-  #debt: TreeDebt = { columnFamilies, waitingMemtables: 0, level0Files: 0, pendingCompactionBytes: 0 }
+  #backlog: CompactionBacklog = { columnFamilies, waitingMemtables: 0, level0Files: 0, pendingCompactionBytes: 0 }
   #reading: Promise<void> | undefined
   #isClosed = false
   #rangeDeletionCount = 0
@@ -45,12 +45,12 @@ export class LevelFlowSignals implements FlowSignals {
   }
 
   /** If the MANIFEST has grown, the new records are read in the background and reflected in the next call. */
-  debts(): readonly TreeDebt[] {
+  backlogs(): readonly CompactionBacklog[] {
     if (this.#isClosed) return []
     if (this.#reading === undefined && fstatSync(this.#manifest.fd).size > this.#offset) {
-      this.#reading = this.#readNews()
+      this.#reading = this.#refresh()
     }
-    return [this.#debt]
+    return [this.#backlog]
   }
 
   /** Counts `deletion` as an in-flight range deletion until it settles. */
@@ -69,7 +69,7 @@ export class LevelFlowSignals implements FlowSignals {
     await this.#manifest.close()
   }
 
-  async #readNews(): Promise<void> {
+  async #refresh(): Promise<void> {
     try {
       await this.#read()
     } catch {
@@ -80,11 +80,11 @@ export class LevelFlowSignals implements FlowSignals {
   }
 
   async #read(): Promise<void> {
-    const news = Buffer.alloc(fstatSync(this.#manifest.fd).size - this.#offset)
-    const { bytesRead } = await this.#manifest.read(news, 0, news.length, this.#offset)
-    this.#offset = this.#tables.apply(news.subarray(0, bytesRead), this.#offset)
+    const appended = Buffer.alloc(fstatSync(this.#manifest.fd).size - this.#offset)
+    const { bytesRead } = await this.#manifest.read(appended, 0, appended.length, this.#offset)
+    this.#offset = this.#tables.apply(appended.subarray(0, bytesRead), this.#offset)
     const levels = this.#tables.sizes
-    this.#debt = {
+    this.#backlog = {
       columnFamilies,
       waitingMemtables: 0,
       level0Files: levels[0]!.fileCount,

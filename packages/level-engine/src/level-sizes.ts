@@ -14,7 +14,7 @@ export const levelCount = 7
 const maxLevel0Files = 4
 
 /** Target size of a level, for levels 1 and up. The last level has no limit. */
-const bytesMaxOf = (level: number): number => MiB(10) * 10 ** (level - 1)
+const maxBytesForLevel = (level: number): number => MiB(10) * 10 ** (level - 1)
 
 /**
  * Estimates the pending compaction bytes: how much LevelDB must write until no level exceeds its target. Level 0 is
@@ -30,9 +30,10 @@ export function estimatePendingBytes(levels: readonly LevelSize[]): number {
   for (let level = 1; level < levelCount - 1; level++) {
     const bytes = levels[level]!.bytes + movedBytes
     const nextBytes = levels[level + 1]!.bytes
-    movedBytes = Math.max(0, bytes - bytesMaxOf(level))
+    movedBytes = Math.max(0, bytes - maxBytesForLevel(level))
     // A compaction into an empty level is a trivial move and rewrites nothing.
-    if (movedBytes > 0 && nextBytes > 0) pendingBytes += movedBytes + nextBytes * Math.log(bytes / bytesMaxOf(level))
+    if (movedBytes > 0 && nextBytes > 0)
+      pendingBytes += movedBytes + nextBytes * Math.log(bytes / maxBytesForLevel(level))
   }
   return Math.round(pendingBytes)
 }

@@ -15,7 +15,7 @@ export type LevelSnapshot = ReturnType<LevelDatabase['snapshot']>
 export class LevelVersion {
   readonly #db: LevelDatabase
   #snapshot: LevelSnapshot | undefined
-  #userCount = 0
+  #refCount = 0
   /** True once the database has changed. A retired version gets no new users. */
   #retired = false
 
@@ -29,22 +29,22 @@ export class LevelVersion {
   }
 
   /** Takes the LevelDB snapshot immediately. Needed if the version is created during a write. */
-  makeSnapshot(): void {
+  receiveSnapshot(): void {
     this.#snapshot ??= this.#db.snapshot()
   }
 
   /** Must be called before the database changes. Returns false if the version has no users; it must not be used again then. */
   pin(): boolean {
-    if (this.#userCount > 0) this.makeSnapshot()
-    return this.#userCount > 0
+    if (this.#refCount > 0) this.receiveSnapshot()
+    return this.#refCount > 0
   }
 
   acquire(): void {
-    this.#userCount++
+    this.#refCount++
   }
 
   release(): void {
-    this.#userCount--
+    this.#refCount--
     this.#free()
   }
 
@@ -55,7 +55,7 @@ export class LevelVersion {
   }
 
   #free(): void {
-    if (this.#userCount > 0 || !this.#retired) return
+    if (this.#refCount > 0 || !this.#retired) return
     // Not awaited: closing waits for running reads by itself, and cannot fail.
     void this.#snapshot?.close()
     this.#snapshot = undefined

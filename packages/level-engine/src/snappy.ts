@@ -11,10 +11,10 @@ const maxExpansion = 64
  * @param maxLength a block that declares a larger uncompressed size is rejected
  * @throws SnappyFault
  */
-export function unpackSnappy(packed: Uint8Array, maxLength: number): Uint8Array {
+export function decompressSnappy(compressed: Uint8Array, maxLength: number): Uint8Array {
   let at = 0
   const byte = (): number => {
-    const value = packed[at++]
+    const value = compressed[at++]
     if (value === undefined) throw new SnappyFault('unexpected end of input')
     return value
   }
@@ -29,18 +29,19 @@ export function unpackSnappy(packed: Uint8Array, maxLength: number): Uint8Array 
     length += (part & 0x7f) * scale
     more = part >= 0x80
     // An input byte expands to at most 64 bytes. Reject a larger declared length before allocating.
-    if (length > maxLength || length > packed.length * maxExpansion) throw new SnappyFault('declared length is too large')
+    if (length > maxLength || length > compressed.length * maxExpansion)
+      throw new SnappyFault('declared length is too large')
   }
-  const plain = new Uint8Array(length)
+  const output = new Uint8Array(length)
   let end = 0
-  while (at < packed.length) {
+  while (at < compressed.length) {
     const tag = byte()
     const kind = tag & 3
     if (kind === 0) {
       const code = tag >>> 2
       const count = code < 60 ? code + 1 : littleEndian(code - 59) + 1
-      if (at + count > packed.length || end + count > length) throw new SnappyFault('literal is out of bounds')
-      plain.set(packed.subarray(at, at + count), end)
+      if (at + count > compressed.length || end + count > length) throw new SnappyFault('literal is out of bounds')
+      output.set(compressed.subarray(at, at + count), end)
       at += count
       end += count
     } else {
@@ -48,9 +49,9 @@ export function unpackSnappy(packed: Uint8Array, maxLength: number): Uint8Array 
       const offset = kind === 1 ? (tag >>> 5) * 256 + byte() : littleEndian(kind === 2 ? 2 : 4)
       if (offset === 0 || offset > end || end + count > length) throw new SnappyFault('copy is out of bounds')
       // Byte by byte, because a copy may overlap its own output.
-      for (let index = 0; index < count; index++, end++) plain[end] = plain[end - offset]!
+      for (let index = 0; index < count; index++, end++) output[end] = output[end - offset]!
     }
   }
   if (end !== length) throw new SnappyFault(`decompressed to ${end} bytes, expected ${length}`)
-  return plain
+  return output
 }

@@ -71,7 +71,7 @@ export class WriteAheadLog {
     await this.#newest?.datasync()
     for (const digits of numbers) {
       // Opened for writing, because Windows cannot sync a file that was opened for reading.
-      const handle = await openIfThere(join(this.#directory, `${digits}.log`))
+      const handle = await openIfExists(join(this.#directory, `${digits}.log`))
       if (handle === undefined) continue
       await this.#newest?.close()
       this.#newest = handle
@@ -94,7 +94,7 @@ export async function syncDirectory(directory: string): Promise<void> {
   }
 }
 
-async function openIfThere(path: string): Promise<FileHandle | undefined> {
+async function openIfExists(path: string): Promise<FileHandle | undefined> {
   try {
     return await open(path, 'r+')
   } catch (error) {

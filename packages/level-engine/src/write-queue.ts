@@ -42,7 +42,7 @@ interface Group {
   sync: boolean
 }
 
-interface RangeRemoval {
+interface RangeDeletion {
   readonly kind: 'range deletion'
   readonly cf: ColumnFamily
   readonly start: Uint8Array
@@ -65,7 +65,7 @@ interface Waiter {
  */
 export class WriteQueue {
   readonly #deps: WriteQueueDeps
-  readonly #waiting: (Group | RangeRemoval)[] = []
+  readonly #waiting: (Group | RangeDeletion)[] = []
   /** The last group in `#waiting`, if it can accept more batches. */
   #open: Group | undefined
   #running: Promise<void> | undefined
@@ -95,9 +95,9 @@ export class WriteQueue {
     return this.#await(group)
   }
 
-  removeRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
+  deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
     this.#open = undefined
-    const removal: RangeRemoval = {
+    const deletion: RangeDeletion = {
       kind: 'range deletion',
       cf,
       start: diskStart(cf, start),
@@ -105,8 +105,8 @@ export class WriteQueue {
       sync: options.sync,
       waiters: [],
     }
-    this.#waiting.push(removal)
-    return this.#await(removal)
+    this.#waiting.push(deletion)
+    return this.#await(deletion)
   }
 
   /** Resolves when no write is queued or in flight. */
@@ -123,7 +123,7 @@ export class WriteQueue {
     return group
   }
 
-  #await(item: Group | RangeRemoval): Promise<void> {
+  #await(item: Group | RangeDeletion): Promise<void> {
     const settled = new Promise<void>((resolve, reject) => {
       item.waiters.push({ resolve, reject })
     })
@@ -138,9 +138,9 @@ export class WriteQueue {
       try {
         if (this.#poison !== undefined) {
           if (item.kind === 'group') await item.batch.close()
-          throw this.#refusal(this.#poison)
+          throw this.#poisonedError(this.#poison)
         }
-        await (item.kind === 'group' ? this.#writeGroup(item) : this.#runRemoval(item))
+        await (item.kind === 'group' ? this.#writeGroup(item) : this.#runDeletion(item))
         for (const waiter of item.waiters) waiter.resolve()
       } catch (thrown) {
         for (const waiter of item.waiters) waiter.reject(thrown)
@@ -159,12 +159,12 @@ export class WriteQueue {
     if (group.sync) await this.#makeDurable(group.batch.length > 0)
   }
 
-  async #runRemoval(removal: RangeRemoval): Promise<void> {
+  async #runDeletion(deletion: RangeDeletion): Promise<void> {
     // LevelDB deletes the keys on another thread, in batches of 16 KiB of keys. That is eight times as fast as reading and deleting them
     // from here.
-    await this.#change('delete range', () => this.#deps.db.clear({ gte: removal.start, lt: removal.end }))
+    await this.#change('delete range', () => this.#deps.db.clear({ gte: deletion.start, lt: deletion.end }))
     this.#deps.log.noteManyWrites()
-    if (removal.sync) await this.#makeDurable(false)
+    if (deletion.sync) await this.#makeDurable(false)
   }
 
   async #change(operation: string, run: () => Promise<void>): Promise<void> {
@@ -173,7 +173,7 @@ export class WriteQueue {
     try {
       await run()
     } catch (thrown) {
-      throw this.#poisonBy(operation, thrown)
+      throw this.#poisonWith(operation, thrown)
     } finally {
       this.#deps.afterChange()
     }
@@ -184,7 +184,7 @@ export class WriteQueue {
     try {
       await this.#deps.log.makeDurable(newestIsSynced)
     } catch (thrown) {
-      throw this.#poisonBy('sync', thrown)
+      throw this.#poisonWith('sync', thrown)
     }
     this.#unsynced = false
   }
@@ -193,13 +193,13 @@ export class WriteQueue {
    * Makes the queue reject all later writes, after any failure. LevelDB does so only after a failed sync or flush.
    * After a failed append it would write the next record *after* a torn one, where recovery may discard it.
    */
-  #poisonBy(operation: string, thrown: unknown): StrataError {
+  #poisonWith(operation: string, thrown: unknown): StrataError {
     const error = fromLevelError(this.#deps.path, operation, thrown)
     this.#poison = error
     return error
   }
 
-  #refusal(cause: StrataError): EnginePoisonedError {
+  #poisonedError(cause: StrataError): EnginePoisonedError {
     const advice = cause.code === 'FS_NO_SPACE' ? 'restart after freeing space' : 'restart after fixing the cause'
     return new EnginePoisonedError(
       `${this.#deps.path} is read-only after a failed write (${cause.message}): ${advice}`,

@@ -13,8 +13,12 @@ import { readSyncTrace, type SyncTrace } from './process/sync-trace.ts'
 // calls: when the process prints that a write is durable, no WAL may have unsynced bytes.
 
 const strace = spawnSync('strace', ['-f', '-o', '/dev/null', 'true'])
-const whyNot =
-  strace.error !== undefined ? 'strace is not installed' : strace.status !== 0 ? 'strace is not permitted here' : undefined
+const skipReason =
+  strace.error !== undefined
+    ? 'strace is not installed'
+    : strace.status !== 0
+      ? 'strace is not permitted here'
+      : undefined
 
 const inProcess = (name: string): string => fileURLToPath(new URL(`./process/${name}`, import.meta.url))
 
@@ -58,8 +62,8 @@ it('recovers a batch atomically if the WAL ends in the middle of it', async () =
     // The second batch is larger than a WAL block (32 KiB), so LevelDB fragments it. Some truncation points are at
     // fragment boundaries.
     const cuts = [firstEnd, firstEnd + 1, firstEnd + 8, 65_536, 65_537, 98_304, secondEnd - 1, secondEnd]
-    for (const [turn, cut] of cuts.entries()) {
-      const copy = join(directory, `copy ${turn}`)
+    for (const [round, cut] of cuts.entries()) {
+      const copy = join(directory, `copy ${round}`)
       await cp(path, copy, { recursive: true })
       await truncate(join(copy, log), cut)
       const after = await openLevelEngine({ path: copy })
@@ -78,33 +82,38 @@ it('recovers a batch atomically if the WAL ends in the middle of it', async () =
 })
 
 describe('durability, checked with strace', () => {
-  it.skipIf(whyNot)(`syncs every log before it acknowledges${whyNot ? ` (skipped: ${whyNot})` : ''}`, async () => {
-    const { moments, logs } = await trace('engine')
-    const acknowledged = moments.filter(({ text }) => text.startsWith('ACK'))
-    expect(acknowledged.map(({ text, unsyncedLogs }) => `${text}: ${unsyncedLogs.join(' ') || 'all synced'}`)).toEqual([
-      ...Array.from({ length: 10 }, (_, index) => `ACK synced write ${index}: all synced`),
-      'ACK syncWal in one log: all synced',
-      'ACK syncWal after a switch: all synced',
-      'ACK synced write that switched: all synced',
-      'ACK group: all synced',
-      'ACK synced delete range: all synced',
-    ])
-    // Checks the scenario itself: there must have been unsynced bytes and several logs.
-    expect(moments.find(({ text }) => text === 'WROTE unsynced write')?.unsyncedLogs.length).toBe(1)
-    expect(logs.length).toBeGreaterThan(3)
-    // The 50 writes of the group must have been a single write to LevelDB. They fit in its buffer of 4 KiB, so there was one system call.
-    const group = moments.findIndex(({ text }) => text === 'WROTE group')
-    expect(moments[group]!.logWriteCount - moments[group - 1]!.logWriteCount).toBe(1)
-  })
-
-  it.skipIf(whyNot)(
-    `is needed: LevelDB alone leaves a full log unsynced${whyNot ? ` (skipped: ${whyNot})` : ''}`,
+  it.skipIf(skipReason)(
+    `syncs every log before it acknowledges${skipReason ? ` (skipped: ${skipReason})` : ''}`,
     async () => {
-      const { logs, neverCovered } = await trace('leveldb alone')
+      const { checkpoints, logs } = await trace('engine')
+      const acknowledged = checkpoints.filter(({ text }) => text.startsWith('ACK'))
+      expect(
+        acknowledged.map(({ text, unsyncedLogs }) => `${text}: ${unsyncedLogs.join(' ') || 'all synced'}`),
+      ).toEqual([
+        ...Array.from({ length: 10 }, (_, index) => `ACK synced write ${index}: all synced`),
+        'ACK syncWal in one log: all synced',
+        'ACK syncWal after a switch: all synced',
+        'ACK synced write that switched: all synced',
+        'ACK group: all synced',
+        'ACK synced delete range: all synced',
+      ])
+      // Checks the scenario itself: there must have been unsynced bytes and several logs.
+      expect(checkpoints.find(({ text }) => text === 'WROTE unsynced write')?.unsyncedLogs.length).toBe(1)
+      expect(logs.length).toBeGreaterThan(3)
+      // The 50 writes of the group must have been a single write to LevelDB. They fit in its buffer of 4 KiB, so there was one system call.
+      const group = checkpoints.findIndex(({ text }) => text === 'WROTE group')
+      expect(checkpoints[group]!.logWriteCount - checkpoints[group - 1]!.logWriteCount).toBe(1)
+    },
+  )
+
+  it.skipIf(skipReason)(
+    `is needed: LevelDB alone leaves a full log unsynced${skipReason ? ` (skipped: ${skipReason})` : ''}`,
+    async () => {
+      const { logs, neverSynced } = await trace('leveldb alone')
       // The batch went to the first log, and the synced put to the second. The first log was never synced.
       expect(logs.length).toBe(2)
-      expect(neverCovered).toContain(logs[0])
-      expect(neverCovered).not.toContain(logs[1])
+      expect(neverSynced).toContain(logs[0])
+      expect(neverSynced).not.toContain(logs[1])
     },
   )
 })

@@ -196,9 +196,9 @@ it('rejects a database that is already open, and leaves it usable', async () => 
 
 describe('a full disk', () => {
   const mounted = spawnSync('mount', ['--version']).status === 0 && process.getuid?.() === 0 && mayMount()
-  const whyNot = mounted ? '' : ' (skipped: mounting a small disk needs Linux and root)'
+  const skipReason = mounted ? '' : ' (skipped: mounting a small disk needs Linux and root)'
 
-  it.skipIf(!mounted)(`fails the write, poisons the engine and keeps serving reads${whyNot}`, async () => {
+  it.skipIf(!mounted)(`fails the write, poisons the engine and keeps serving reads${skipReason}`, async () => {
     mount(path, ['-t', 'tmpfs', '-o', 'size=4m', 'none'])
     let engine: KvEngine | undefined
     try {
@@ -212,9 +212,9 @@ describe('a full disk', () => {
       })
       expect(error).toBeInstanceOf(NoSpaceError)
       expect(acknowledged).toBeGreaterThan(100)
-      const refused = await caught(() => engine!.write([put(0, noise(0, 1))], { sync: false }))
-      expect(refused).toBeInstanceOf(EnginePoisonedError)
-      expect(String(refused)).toContain('restart after freeing space')
+      const rejected = await caught(() => engine!.write([put(0, noise(0, 1))], { sync: false }))
+      expect(rejected).toBeInstanceOf(EnginePoisonedError)
+      expect(String(rejected)).toContain('restart after freeing space')
       expect(await caught(() => engine!.deleteRange('default', key(0), key(9), { sync: false }))).toBeInstanceOf(
         EnginePoisonedError,
       )

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { openLevelEngine } from '@stratakv/level-engine'
 import { createChecksum, createKernels } from '@stratakv/wasm'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { checkLog, checkTable, markDamagedBlocks } from '../src/file-check.ts'
-import { SnappyFault, unpackSnappy } from '../src/snappy.ts'
+import { checkLog, checkTable, markCorruptBlocks } from '../src/file-check.ts'
+import { decompressSnappy, SnappyFault } from '../src/snappy.ts'
 
 const checksum = createChecksum({ kernels: createKernels() })
 let table: Uint8Array
@@ -35,7 +35,7 @@ beforeAll(async () => {
 describe('an SST file', () => {
   it('written by LevelDB passes the check', () => {
     expect(checkTable(checksum, table)).toBeUndefined()
-    expect(markDamagedBlocks(checksum, table)).toBeUndefined()
+    expect(markCorruptBlocks(checksum, table)).toBeUndefined()
   })
 
   it('fails the check on a bit flip anywhere except in the footer padding', () => {
@@ -74,14 +74,14 @@ describe('a WAL file', () => {
   })
 })
 
-describe('unpackSnappy', () => {
+describe('decompressSnappy', () => {
   it('decodes literals and overlapping copies', () => {
     const packed = Uint8Array.of(10, 0x00, 0x61, 0x11, 0x01, 0x00, 0x62)
-    expect(new TextDecoder().decode(unpackSnappy(packed, 100))).toBe('aaaaaaaaab')
+    expect(new TextDecoder().decode(decompressSnappy(packed, 100))).toBe('aaaaaaaaab')
   })
 
   it('rejects truncated input, excessive lengths and out-of-bounds copies', () => {
-    const refused = [
+    const rejected = [
       [],
       [10],
       [10, 0x00],
@@ -91,8 +91,8 @@ describe('unpackSnappy', () => {
       [2, 0x00, 0x61],
       [1, 0x04, 0x61, 0x62],
     ]
-    for (const packed of refused) {
-      expect(() => unpackSnappy(Uint8Array.from(packed), 100), String(packed)).toThrow(SnappyFault)
+    for (const packed of rejected) {
+      expect(() => decompressSnappy(Uint8Array.from(packed), 100), String(packed)).toThrow(SnappyFault)
     }
   })
 })

@@ -27,7 +27,7 @@ describe('level engine', () => {
           },
           load: {
             write: () => engine.write(Array.from({ length: 16 }, put), { sync: false }),
-            rest: () => sleep(systemClock(), 10),
+            idle: () => sleep(systemClock(), 10),
           },
           close: () => engine.close(),
           async dispose() {

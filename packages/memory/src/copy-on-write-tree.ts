@@ -4,13 +4,13 @@ import { assert, compareBytes, emptyBytes } from '@stratakv/core'
  * Maximum entries per leaf and children per branch. 32 was fastest: 64 makes copies larger, and 16 makes the tree
  * deeper.
  */
-const maxNodeCount = 32
+const maxNodeSize = 32
 
 /**
  * A smaller node is merged with a sibling if both fit in one node. This is a quarter of the maximum, so that a split is
  * not soon followed by a merge.
  */
-const minNodeCount = maxNodeCount / 4
+const minNodeSize = maxNodeSize / 4
 
 /**
  * A node of the tree, leaf or branch. Both are one class, because JavaScript engines access the properties of a single class faster.
@@ -23,7 +23,7 @@ export class TreeNode {
    * Number of `freeze` calls before this node was created. A frozen version may share the node if there have been more
    * since.
    */
-  readonly edit: number
+  readonly generation: number
   /** Total length of all keys and values below this node. */
   bytes: number
   readonly keys: Uint8Array[]
@@ -33,13 +33,13 @@ export class TreeNode {
   readonly children: TreeNode[] | undefined
 
   constructor(
-    edit: number,
+    generation: number,
     bytes: number,
     keys: Uint8Array[],
     values: Uint8Array[] | undefined,
     children: TreeNode[] | undefined,
   ) {
-    this.edit = edit
+    this.generation = generation
     this.bytes = bytes
     this.keys = keys
     this.values = values
@@ -70,11 +70,11 @@ function partition(keys: readonly Uint8Array[], low: number, key: Uint8Array, eq
   let sharedAbove = 0
   while (low < high) {
     const middle = (low + high) >>> 1
-    const present = keys[middle]!
-    const length = Math.min(present.length, key.length)
+    const existing = keys[middle]!
+    const length = Math.min(existing.length, key.length)
     let at = Math.min(sharedBelow, sharedAbove)
-    while (at < length && present[at] === key[at]) at++
-    const order = at < length ? present[at]! - key[at]! : present.length - key.length
+    while (at < length && existing[at] === key[at]) at++
+    const order = at < length ? existing[at]! - key[at]! : existing.length - key.length
     if (order < 0 || (order === 0 && equalsAreBelow)) {
       low = middle + 1
       sharedBelow = at
@@ -116,7 +116,7 @@ export function bytesBefore(root: TreeNode, key: Uint8Array): number {
  * Keys and values must not change after they were put in.
  */
 export class CopyOnWriteTree {
-  #edit = 0
+  #generation = 0
   #root = new TreeNode(0, 0, [], [], undefined)
 
   /** Root of the tree, for reads before the next change. */
@@ -126,16 +126,16 @@ export class CopyOnWriteTree {
 
   /** Returns a version of the tree that later changes do not affect. */
   freeze(): TreeNode {
-    this.#edit++
+    this.#generation++
     return this.#root
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
     const root = this.#put(this.#root, key, value)
     this.#root = root
-    if (root.keys.length <= maxNodeCount) return
+    if (root.keys.length <= maxNodeSize) return
     const right = this.#splitOff(root)
-    this.#root = new TreeNode(this.#edit, root.bytes + right.bytes, [emptyBytes, right.keys[0]!], undefined, [
+    this.#root = new TreeNode(this.#generation, root.bytes + right.bytes, [emptyBytes, right.keys[0]!], undefined, [
       root,
       right,
     ])
@@ -156,19 +156,19 @@ export class CopyOnWriteTree {
   }
 
   /** Returns `node` if no frozen version can share it, else a copy that may be changed. */
-  #own(node: TreeNode): TreeNode {
-    if (node.edit === this.#edit) return node
-    return new TreeNode(this.#edit, node.bytes, node.keys.slice(), node.values?.slice(), node.children?.slice())
+  #mutable(node: TreeNode): TreeNode {
+    if (node.generation === this.#generation) return node
+    return new TreeNode(this.#generation, node.bytes, node.keys.slice(), node.values?.slice(), node.children?.slice())
   }
 
   /** Returns the node that replaces `shared`. It may have one key too many; the caller then splits it. */
   #put(shared: TreeNode, key: Uint8Array, value: Uint8Array): TreeNode {
-    const node = this.#own(shared)
+    const node = this.#mutable(shared)
     if (node.children === undefined) {
       const values = node.values!
       const index = lowerBound(node.keys, key)
-      const present = node.keys[index]
-      if (present !== undefined && compareBytes(present, key) === 0) {
+      const existing = node.keys[index]
+      if (existing !== undefined && compareBytes(existing, key) === 0) {
         node.bytes += value.length - values[index]!.length
         values[index] = value
       } else {
@@ -180,11 +180,11 @@ export class CopyOnWriteTree {
     }
     const index = childIndex(node, key)
     const before = node.children[index]!
-    const bytesWere = before.bytes
+    const oldBytes = before.bytes
     const child = this.#put(before, key, value)
-    node.bytes += child.bytes - bytesWere
+    node.bytes += child.bytes - oldBytes
     node.children[index] = child
-    if (child.keys.length > maxNodeCount) {
+    if (child.keys.length > maxNodeSize) {
       const right = this.#splitOff(child)
       node.keys.splice(index + 1, 0, right.keys[0]!)
       node.children.splice(index + 1, 0, right)
@@ -203,35 +203,35 @@ export class CopyOnWriteTree {
     if (values !== undefined)
       for (let index = 0; index < keys.length; index++) bytes += keys[index]!.length + values[index]!.length
     node.bytes -= bytes
-    return new TreeNode(this.#edit, bytes, keys, values, children)
+    return new TreeNode(this.#generation, bytes, keys, values, children)
   }
 
   /** Removes `key`, which must be in the tree. Returns the node that replaces `shared`. */
   #remove(shared: TreeNode, key: Uint8Array): TreeNode {
-    const node = this.#own(shared)
+    const node = this.#mutable(shared)
     if (node.children === undefined) {
-      this.#cutLeaf(node, lowerBound(node.keys, key), 1)
+      this.#removeFromLeaf(node, lowerBound(node.keys, key), 1)
       return node
     }
     const index = childIndex(node, key)
     this.#replaceChild(node, index, (child) => this.#remove(child, key))
-    this.#settle(node, index)
+    this.#rebalance(node, index)
     return node
   }
 
   #removeRange(shared: TreeNode, start: Uint8Array, end: Uint8Array): TreeNode {
-    const node = this.#own(shared)
+    const node = this.#mutable(shared)
     if (node.children === undefined) {
       const first = lowerBound(node.keys, start)
       const last = end.length === 0 ? node.keys.length : lowerBound(node.keys, end)
-      this.#cutLeaf(node, first, last - first)
+      this.#removeFromLeaf(node, first, last - first)
       return node
     }
     const first = childIndex(node, start)
     const last = end.length === 0 ? node.children.length - 1 : childIndex(node, end)
     if (first === last) {
       this.#replaceChild(node, first, (child) => this.#removeRange(child, start, end))
-      this.#settle(node, first)
+      this.#rebalance(node, first)
       return node
     }
     this.#replaceChild(node, first, (child) => this.#removeRange(child, start, emptyBytes))
@@ -239,12 +239,12 @@ export class CopyOnWriteTree {
     for (const dropped of node.children.splice(first + 1, last - first - 1)) node.bytes -= dropped.bytes
     node.keys.splice(first + 1, last - first - 1)
     // Rebalance the right child first, which does not change the index of the left one.
-    this.#settle(node, first + 1)
-    this.#settle(node, first)
+    this.#rebalance(node, first + 1)
+    this.#rebalance(node, first)
     return node
   }
 
-  #cutLeaf(leaf: TreeNode, start: number, count: number): void {
+  #removeFromLeaf(leaf: TreeNode, start: number, count: number): void {
     for (let index = start; index < start + count; index++) {
       leaf.bytes -= leaf.keys[index]!.length + leaf.values![index]!.length
     }
@@ -254,9 +254,9 @@ export class CopyOnWriteTree {
 
   #replaceChild(branch: TreeNode, index: number, change: (child: TreeNode) => TreeNode): void {
     const before = branch.children![index]!
-    const bytesWere = before.bytes
+    const oldBytes = before.bytes
     const after = change(before)
-    branch.bytes += after.bytes - bytesWere
+    branch.bytes += after.bytes - oldBytes
     branch.children![index] = after
   }
 
@@ -264,10 +264,10 @@ export class CopyOnWriteTree {
    * Rebalances after the child at `index` has lost keys: removes it if it is empty, and merges it with a sibling if it
    * is small.
    */
-  #settle(branch: TreeNode, index: number): void {
+  #rebalance(branch: TreeNode, index: number): void {
     const children = branch.children!
     const count = children[index]!.keys.length
-    if (count >= minNodeCount) return
+    if (count >= minNodeSize) return
     if (count === 0) {
       children.splice(index, 1)
       branch.keys.splice(index, 1)
@@ -276,18 +276,18 @@ export class CopyOnWriteTree {
     // If no sibling has enough capacity, the small child stays. The tree then uses more nodes than needed, but is
     // still correct.
     const left =
-      index > 0 && children[index - 1]!.keys.length + count <= maxNodeCount
+      index > 0 && children[index - 1]!.keys.length + count <= maxNodeSize
         ? index - 1
-        : index + 1 < children.length && children[index + 1]!.keys.length + count <= maxNodeCount
+        : index + 1 < children.length && children[index + 1]!.keys.length + count <= maxNodeSize
           ? index
           : -1
-    if (left >= 0) this.#join(branch, left)
+    if (left >= 0) this.#merge(branch, left)
   }
 
   /** Moves everything from child `left + 1` to child `left`. */
-  #join(branch: TreeNode, left: number): void {
+  #merge(branch: TreeNode, left: number): void {
     const children = branch.children!
-    const target = this.#own(children[left]!)
+    const target = this.#mutable(children[left]!)
     const source = children[left + 1]!
     const offset = target.keys.length
     target.keys.push(...source.keys)
@@ -300,13 +300,13 @@ export class CopyOnWriteTree {
     children[left] = target
     children.splice(left + 1, 1)
     branch.keys.splice(left + 1, 1)
-    assert(target.keys.length <= maxNodeCount, 'merged nodes must fit in one')
+    assert(target.keys.length <= maxNodeSize, 'merged nodes must fit in one')
   }
 
   #shrinkRoot(): void {
     let root = this.#root
     while (root.children?.length === 1) root = root.children[0]!
-    if (root.children?.length === 0) root = new TreeNode(this.#edit, 0, [], [], undefined)
+    if (root.children?.length === 0) root = new TreeNode(this.#generation, 0, [], [], undefined)
     this.#root = root
   }
 }

@@ -1,10 +1,10 @@
-import { below, MiB, type Random } from '@stratakv/core'
+import { MiB, type Random, randomBelow } from '@stratakv/core'
 import type { DiskMeter } from './disk-meter.ts'
 import { PagedBytes, pageBytes, pageCount } from './paged-bytes.ts'
-import { type Fate, fates } from './power-cut.ts'
+import { pickOutcomes, type WriteOutcome } from './power-cut.ts'
 
 /** The unit that a disk writes atomically. */
-export const sectorBytes = 512
+const sectorBytes = 512
 
 /**
  * Maximum unsynced bytes per file. Beyond it the oldest changes become durable, like kernel writeback. This bounds the
@@ -22,7 +22,7 @@ export class DiskFile {
   /** The content that readers see. */
   readonly #live: PagedBytes
   /** The content that survives any power failure. */
-  readonly #certain: PagedBytes
+  readonly #durable: PagedBytes
   /** The unsynced changes, oldest first. Applying them to `#durable` yields `#live`. */
   readonly #pending: ContentChange[] = []
   #pendingBytes = 0
@@ -31,15 +31,15 @@ export class DiskFile {
   /** Pages below this index are preallocated: they count as used even if they were never written. */
   #reservedPages = 0
   /** Pages that count against the disk's capacity: the reserved ones, and those after them that were written. */
-  #takenPages = 0
+  #usedPages = 0
   /** Number of hard links and open handles. */
-  #useCount = 0
+  #refCount = 0
   readonly #meter: DiskMeter
 
   constructor(meter: DiskMeter, content = new PagedBytes()) {
     this.#meter = meter
-    this.#takenPages = content.pagesHeld(0, pageCount(content.sizeBytes))
-    this.#certain = content
+    this.#usedPages = content.pagesHeld(0, pageCount(content.sizeBytes))
+    this.#durable = content
     this.#live = content.clone()
   }
 
@@ -48,18 +48,18 @@ export class DiskFile {
   }
 
   /** Number of changes so far. Pass it to {@link makeDurable} to make exactly these durable. */
-  get mark(): number {
+  get changeSeq(): number {
     return this.#changeCount
   }
 
   /** Adds a reference for a new link or handle. */
-  use(): void {
-    if (this.#useCount++ === 0) this.#meter.takenPages += this.#takenPages
+  retain(): void {
+    if (this.#refCount++ === 0) this.#meter.usedPages += this.#usedPages
   }
 
   /** Drops a reference. Dropping the last one frees the file's space. */
   release(): void {
-    if (--this.#useCount === 0) this.#meter.takenPages -= this.#takenPages
+    if (--this.#refCount === 0) this.#meter.usedPages -= this.#usedPages
   }
 
   read(target: Uint8Array, offset: number): number {
@@ -77,10 +77,10 @@ export class DiskFile {
   /** Writes `data`, taking ownership of it. The caller must have checked for free space with {@link pagesForWrite}. */
   write(data: Uint8Array, offset: number): void {
     if (data.length === 0) return
-    this.#take(this.pagesForWrite(offset, data.length))
+    this.#addUsedPages(this.pagesForWrite(offset, data.length))
     this.#live.write(data, offset)
     this.#pendingBytes += data.length
-    this.#note({ type: 'write', offset, data })
+    this.#record({ type: 'write', offset, data })
     if (this.#pendingBytes > maxPendingBytes) this.#writeBack()
   }
 
@@ -92,7 +92,7 @@ export class DiskFile {
 
   /** Reserves all pages below `endBytes`, and makes the file at least that long. */
   reserve(endBytes: number): void {
-    this.#take(this.pagesForReserve(endBytes))
+    this.#addUsedPages(this.pagesForReserve(endBytes))
     this.#reservedPages = Math.max(this.#reservedPages, pageCount(endBytes))
     if (endBytes > this.#live.sizeBytes) this.resize(endBytes)
   }
@@ -102,18 +102,18 @@ export class DiskFile {
     this.#live.resize(sizeBytes)
     const pages = pageCount(sizeBytes)
     this.#reservedPages = Math.min(this.#reservedPages, pages)
-    this.#take(this.#reservedPages + this.#live.pagesHeld(this.#reservedPages, pages) - this.#takenPages)
-    this.#note({ type: 'resize', sizeBytes })
+    this.#addUsedPages(this.#reservedPages + this.#live.pagesHeld(this.#reservedPages, pages) - this.#usedPages)
+    this.#record({ type: 'resize', sizeBytes })
   }
 
   /**
    * Makes the first `changeSeq` changes durable; with `data`, without the resizes that follow the last write among
    * them.
    */
-  settle(mark: number, what: 'data' | 'all'): void {
-    let count = mark - (this.#changeCount - this.#pending.length)
+  makeDurable(changeSeq: number, what: 'data' | 'all'): void {
+    let count = changeSeq - (this.#changeCount - this.#pending.length)
     if (what === 'data') while (count > 0 && this.#pending[count - 1]!.type === 'resize') count--
-    if (count > 0) this.#settleFirst(count)
+    if (count > 0) this.#persistFirst(count)
   }
 
   /**
@@ -121,19 +121,19 @@ export class DiskFile {
    * not kept.
    */
   afterPowerCut(random: Random, meter: DiskMeter): DiskFile {
-    const content = this.#certain.clone()
-    const decided = fates(this.#pending.length, random)
-    for (const [index, change] of this.#pending.entries()) applyFate(content, change, decided[index]!, random)
+    const content = this.#durable.clone()
+    const outcomes = pickOutcomes(this.#pending.length, random)
+    for (const [index, change] of this.#pending.entries()) applyOutcome(content, change, outcomes[index]!, random)
     return new DiskFile(meter, content)
   }
 
   /** Counts pages as used, or as freed if `pages` is negative. */
-  #take(pages: number): void {
-    this.#takenPages += pages
-    this.#meter.takenPages += pages
+  #addUsedPages(pages: number): void {
+    this.#usedPages += pages
+    this.#meter.usedPages += pages
   }
 
-  #note(change: ContentChange): void {
+  #record(change: ContentChange): void {
     this.#pending.push(change)
     this.#changeCount++
   }
@@ -145,26 +145,26 @@ export class DiskFile {
       const change = this.#pending[count++]!
       if (change.type === 'write') kept -= change.data.length
     }
-    this.#settleFirst(count)
+    this.#persistFirst(count)
   }
 
-  #settleFirst(count: number): void {
-    const settled = this.#pending.splice(0, count)
-    for (const change of settled) if (change.type === 'write') this.#pendingBytes -= change.data.length
+  #persistFirst(count: number): void {
+    const persisted = this.#pending.splice(0, count)
+    for (const change of persisted) if (change.type === 'write') this.#pendingBytes -= change.data.length
     if (this.#pending.length > 0) {
-      for (const change of settled) applyWhole(this.#certain, change)
+      for (const change of persisted) applyWhole(this.#durable, change)
       return
     }
     // No change is pending any more, so both contents are equal. They share their pages instead of keeping all bytes twice.
-    for (const change of settled) if (change.type === 'resize') this.#certain.resize(change.sizeBytes)
-    for (const change of settled) {
+    for (const change of persisted) if (change.type === 'resize') this.#durable.resize(change.sizeBytes)
+    for (const change of persisted) {
       if (change.type !== 'write') continue
       const end = pageCount(change.offset + change.data.length)
       for (let index = Math.floor(change.offset / pageBytes); index < end; index++) {
-        this.#certain.sharePage(this.#live, index)
+        this.#durable.sharePage(this.#live, index)
       }
     }
-    this.#certain.resize(this.#live.sizeBytes)
+    this.#durable.resize(this.#live.sizeBytes)
   }
 }
 
@@ -173,9 +173,9 @@ function applyWhole(content: PagedBytes, change: ContentChange): void {
   else content.write(change.data, change.offset)
 }
 
-function applyFate(content: PagedBytes, change: ContentChange, fate: Fate, random: Random): void {
-  if (fate === 'lost') return
-  if (fate === 'kept' || change.type === 'resize') {
+function applyOutcome(content: PagedBytes, change: ContentChange, outcome: WriteOutcome, random: Random): void {
+  if (outcome === 'lost') return
+  if (outcome === 'kept' || change.type === 'resize') {
     applyWhole(content, change)
     return
   }
@@ -183,9 +183,9 @@ function applyFate(content: PagedBytes, change: ContentChange, fate: Fate, rando
   let at = change.offset
   while (at < end) {
     const next = Math.min(end, at - (at % sectorBytes) + sectorBytes)
-    if (below(random, 2) === 0) content.write(change.data.subarray(at - change.offset, next - change.offset), at)
+    if (randomBelow(random, 2) === 0) content.write(change.data.subarray(at - change.offset, next - change.offset), at)
     at = next
   }
   // File systems store a new size separately from the bytes. Missing bytes below the new size read as zeros.
-  if (end > content.sizeBytes && below(random, 2) === 0) content.resize(end)
+  if (end > content.sizeBytes && randomBelow(random, 2) === 0) content.resize(end)
 }

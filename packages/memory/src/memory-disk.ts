@@ -20,7 +20,7 @@ import {
 } from '@stratakv/core'
 import { DiskFile } from './disk-file.ts'
 import { DiskMeter } from './disk-meter.ts'
-import { type DiskDirectory, DiskNames, type DiskNode } from './disk-names.ts'
+import { type DiskDirectory, DiskNamespace, type DiskNode } from './disk-namespace.ts'
 import { type FileHost, MemoryFile } from './memory-file.ts'
 
 export interface MemoryDiskDeps {
@@ -38,7 +38,7 @@ export interface MemoryDiskOptions {
 
 /** A sync event. Each sync emits two: `before` anything becomes durable, and `after`. */
 export interface SyncPoint {
-  readonly moment: 'before' | 'after'
+  readonly phase: 'before' | 'after'
   /** `file` for File.sync, `directory` for syncDirectory. */
   readonly kind: 'file' | 'directory'
   readonly path: string
@@ -46,7 +46,7 @@ export interface SyncPoint {
    * Sequence number of the sync, from 1. Both kinds are counted together, and both phases of a sync have the same
    * number.
    */
-  readonly order: number
+  readonly seq: number
 }
 
 /** Counts of completed syncs. */
@@ -81,7 +81,7 @@ export function createMemoryDisk(deps: MemoryDiskDeps, options: MemoryDiskOption
 }
 
 /** A resolved path: its directories, its last component, and the node there, if any. */
-interface Place {
+interface ResolvedPath {
   /** Starts at the root. The last one is `directory`, which contains the name. */
   readonly directories: readonly DiskDirectory[]
   readonly directory: DiskDirectory
@@ -94,7 +94,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   readonly meter: DiskMeter
   readonly #deps: MemoryDiskDeps
   readonly #options: MemoryDiskOptions
-  readonly #names = new DiskNames()
+  readonly #namespace = new DiskNamespace()
   readonly #locked = new Set<string>()
   readonly #listeners = new Set<(point: SyncPoint) => void>()
   #syncs: SyncCounts = { fileCount: 0, directoryCount: 0 }
@@ -113,21 +113,21 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     checkArgument('path', path, is.string)
     checkArgument('mode', mode, openModeCheck)
     await undefined
-    const { directory, name, node } = this.#place(path, 'open')
+    const { directory, name, node } = this.#resolve(path, 'open')
     if (node !== undefined && mode === 'create-new') throw new FileExistsError(path)
     if (node?.kind === 'directory') throw new FileIoError(path, 'open', 'EISDIR')
     if (node !== undefined) return new MemoryFile(path, node, this, mode !== 'read')
     if (mode === 'read' || mode === 'write') throw new FileNotFoundError(path)
-    const made = new DiskFile(this.meter)
-    this.#names.set({ directory, name, node: made })
-    return new MemoryFile(path, made, this, true)
+    const created = new DiskFile(this.meter)
+    this.#namespace.set({ directory, name, node: created })
+    return new MemoryFile(path, created, this, true)
   }
 
   async createDirectory(path: string): Promise<void> {
     checkArgument('path', path, is.string)
     await undefined
-    const parts = partsOf(path)
-    let directory = this.#names.root
+    const parts = splitPath(path)
+    let directory = this.#namespace.root
     for (const [index, name] of parts.entries()) {
       const node = directory.entries.get(name)
       if (node?.kind === 'file') {
@@ -135,8 +135,8 @@ class SimulatedDisk implements MemoryDisk, FileHost {
           ? new FileExistsError(path)
           : new FileIoError(path, 'createDirectory', 'ENOTDIR')
       }
-      const next = node ?? this.#names.newDirectory()
-      if (node === undefined) this.#names.set({ directory, name, node: next })
+      const next = node ?? this.#namespace.newDirectory()
+      if (node === undefined) this.#namespace.set({ directory, name, node: next })
       directory = next
     }
   }
@@ -163,13 +163,13 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     checkArgument('from', from, is.string)
     checkArgument('to', to, is.string)
     await undefined
-    const source = this.#place(from, 'rename')
+    const source = this.#resolve(from, 'rename')
     if (source.node === undefined) throw new FileNotFoundError(from)
-    const target = this.#place(to, 'rename')
+    const target = this.#resolve(to, 'rename')
     // Both paths lead to the same file, so there is nothing to do (rename(2) of POSIX).
     if (source.node === target.node) return
-    refuseReplacement(source.node, target, from)
-    this.#names.move(
+    checkRenameTarget(source.node, target, from)
+    this.#namespace.move(
       { directory: source.directory, name: source.name, node: undefined },
       { directory: target.directory, name: target.name, node: source.node },
       target.directories.filter((directory) => !source.directories.includes(directory)),
@@ -180,47 +180,47 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     checkArgument('existing', existing, is.string)
     checkArgument('path', path, is.string)
     await undefined
-    const { node } = this.#place(existing, 'link')
+    const { node } = this.#resolve(existing, 'link')
     if (node === undefined) throw new FileNotFoundError(existing)
     if (node.kind === 'directory') throw new FileIoError(existing, 'link', 'EPERM')
-    const target = this.#place(path, 'link')
+    const target = this.#resolve(path, 'link')
     if (target.node !== undefined) throw new FileExistsError(path)
-    this.#names.set({ directory: target.directory, name: target.name, node })
+    this.#namespace.set({ directory: target.directory, name: target.name, node })
   }
 
   async remove(path: string): Promise<void> {
     checkArgument('path', path, is.string)
     await undefined
-    const { directory, name, node } = this.#place(path, 'remove')
+    const { directory, name, node } = this.#resolve(path, 'remove')
     if (node === undefined) throw new FileNotFoundError(path)
     if (node.kind === 'directory') throw new FileIoError(path, 'remove', 'EISDIR')
-    this.#names.set({ directory, name, node: undefined })
+    this.#namespace.set({ directory, name, node: undefined })
   }
 
   async removeDirectory(path: string): Promise<void> {
     checkArgument('path', path, is.string)
     await undefined
     if (this.#find(path) === undefined) return
-    const { directory, name, node } = this.#place(path, 'removeDirectory')
+    const { directory, name, node } = this.#resolve(path, 'removeDirectory')
     if (node?.kind === 'file') throw new FileIoError(path, 'removeDirectory', 'ENOTDIR')
-    if (node !== undefined) this.#empty(node)
-    this.#names.set({ directory, name, node: undefined })
+    if (node !== undefined) this.#removeContents(node)
+    this.#namespace.set({ directory, name, node: undefined })
   }
 
   async syncDirectory(path: string): Promise<void> {
     checkArgument('path', path, is.string)
-    const mark = this.#names.mark
+    const changeSeq = this.#namespace.changeSeq
     await undefined
     const directory = this.#directory(path, 'syncDirectory')
-    this.#sync('directory', path, () => this.#names.settle(directory, mark))
+    this.#sync('directory', path, () => this.#namespace.makeDurable(directory, changeSeq))
   }
 
   async lock(path: string): Promise<FileLock> {
     checkArgument('path', path, is.string)
     await undefined
-    const { node } = this.#place(path, 'lock')
+    const { node } = this.#resolve(path, 'lock')
     if (node?.kind === 'directory') throw new FileIoError(path, 'lock', 'EISDIR')
-    const key = partsOf(path).join('/')
+    const key = splitPath(path).join('/')
     if (this.#locked.has(key)) throw new FileLockedError(path, 'another user of this memory disk')
     this.#locked.add(key)
     let released = false
@@ -243,23 +243,23 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   clonePowerCut(random: Random = this.#deps.random): MemoryDisk {
     checkArgument('random', random, is.random)
     const clone = new SimulatedDisk(this.#deps, this.#options)
-    const survivors = this.#names.afterPowerCut(random)
+    const survivors = this.#namespace.afterPowerCut(random)
     const files = new Map<DiskFile, DiskFile>()
     const copy = (source: DiskDirectory, target: DiskDirectory): void => {
-      for (const [name, node] of survivors.get(source) ?? source.certain) {
-        let twin: DiskNode
+      for (const [name, node] of survivors.get(source) ?? source.durable) {
+        let cloned: DiskNode
         if (node.kind === 'directory') {
-          twin = clone.#names.newDirectory()
-          copy(node, twin)
+          cloned = clone.#namespace.newDirectory()
+          copy(node, cloned)
         } else {
           // A hard-linked file is copied only once, and the copy keeps all links.
-          twin = files.get(node) ?? node.afterPowerCut(random, clone.meter)
-          files.set(node, twin)
+          cloned = files.get(node) ?? node.afterPowerCut(random, clone.meter)
+          files.set(node, cloned)
         }
-        clone.#names.restore({ directory: target, name, node: twin })
+        clone.#namespace.restore({ directory: target, name, node: cloned })
       }
     }
-    copy(this.#names.root, clone.#names.root)
+    copy(this.#namespace.root, clone.#namespace.root)
     return clone
   }
 
@@ -268,33 +268,33 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     return () => this.#listeners.delete(listener)
   }
 
-  syncing(path: string, settle: () => void): void {
-    this.#sync('file', path, settle)
+  runSync(path: string, persist: () => void): void {
+    this.#sync('file', path, persist)
   }
 
-  #sync(kind: SyncPoint['kind'], path: string, settle: () => void): void {
-    const order = this.#syncs.fileCount + this.#syncs.directoryCount + 1
-    for (const listener of this.#listeners) listener({ moment: 'before', kind, path, order })
-    settle()
+  #sync(kind: SyncPoint['kind'], path: string, persist: () => void): void {
+    const seq = this.#syncs.fileCount + this.#syncs.directoryCount + 1
+    for (const listener of this.#listeners) listener({ phase: 'before', kind, path, seq })
+    persist()
     this.#syncs = {
       fileCount: this.#syncs.fileCount + (kind === 'file' ? 1 : 0),
       directoryCount: this.#syncs.directoryCount + (kind === 'directory' ? 1 : 0),
     }
-    for (const listener of this.#listeners) listener({ moment: 'after', kind, path, order })
+    for (const listener of this.#listeners) listener({ phase: 'after', kind, path, seq })
   }
 
   /** Removes everything in a directory, one name at a time. */
-  #empty(directory: DiskDirectory): void {
+  #removeContents(directory: DiskDirectory): void {
     for (const [name, node] of [...directory.entries]) {
-      if (node.kind === 'directory') this.#empty(node)
-      this.#names.set({ directory, name, node: undefined })
+      if (node.kind === 'directory') this.#removeContents(node)
+      this.#namespace.set({ directory, name, node: undefined })
     }
   }
 
   /** The file or directory at `path`. Undefined if there is none, also when the path leads through a file. */
   #find(path: string): DiskNode | undefined {
-    let node: DiskNode | undefined = this.#names.root
-    for (const name of partsOf(path)) {
+    let node: DiskNode | undefined = this.#namespace.root
+    for (const name of splitPath(path)) {
       if (node?.kind !== 'directory') return undefined
       node = node.entries.get(name)
     }
@@ -302,8 +302,8 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   #directory(path: string, operation: string): DiskDirectory {
-    let node: DiskNode = this.#names.root
-    for (const name of partsOf(path)) {
+    let node: DiskNode = this.#namespace.root
+    for (const name of splitPath(path)) {
       if (node.kind === 'file') throw new FileIoError(path, operation, 'ENOTDIR')
       const next: DiskNode | undefined = node.entries.get(name)
       if (next === undefined) throw new FileNotFoundError(path)
@@ -313,13 +313,13 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     return node
   }
 
-  #place(path: string, operation: string): Place {
-    const parts = partsOf(path)
+  #resolve(path: string, operation: string): ResolvedPath {
+    const parts = splitPath(path)
     const name = parts.pop()
     // The root has no name that could be opened, moved or removed.
     if (name === undefined) throw new FileIoError(path, operation, 'EISDIR')
-    const directories = [this.#names.root]
-    let directory = this.#names.root
+    const directories = [this.#namespace.root]
+    let directory = this.#namespace.root
     for (const part of parts) {
       const node = directory.entries.get(part)
       if (node === undefined) throw new FileNotFoundError(path)
@@ -331,7 +331,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 }
 
-function refuseReplacement(source: DiskNode, target: Place, path: string): void {
+function checkRenameTarget(source: DiskNode, target: ResolvedPath, path: string): void {
   const replaced = target.node
   if (source.kind === 'file') {
     if (replaced?.kind === 'directory') throw new FileIoError(path, 'rename', 'EISDIR')
@@ -346,7 +346,7 @@ function refuseReplacement(source: DiskNode, target: Place, path: string): void 
  * Splits a path into components. `.` and repeated slashes are ignored, and `..` removes the previous component. `a`
  * equals `/a`.
  */
-function partsOf(path: string): string[] {
+function splitPath(path: string): string[] {
   const parts: string[] = []
   for (const part of path.split('/')) {
     if (part === '..') parts.pop()

@@ -197,7 +197,7 @@ class MemoryIterator implements EngineIterator {
   readonly #lifetime: Lifetime
   /** Undefined after `close`, so that a closed iterator does not keep an old version of the tree in memory. */
   #cursor: TreeCursor | undefined
-  #inside = false
+  #isInBounds = false
 
   constructor(root: TreeNode, options: IterateOptions, parent: Lifetime) {
     this.#lower = options.lowerBound === undefined ? emptyBytes : new Uint8Array(options.lowerBound)
@@ -208,7 +208,7 @@ class MemoryIterator implements EngineIterator {
   }
 
   get valid(): boolean {
-    return this.#inside && isAlive(this.#lifetime)
+    return this.#isInBounds && isAlive(this.#lifetime)
   }
 
   get key(): Uint8Array {
@@ -223,37 +223,37 @@ class MemoryIterator implements EngineIterator {
   seek(key: Uint8Array): boolean {
     checkBytes('key', key)
     const cursor = this.#open()
-    return this.#settle(cursor.seek(compareBytes(key, this.#lower) < 0 ? this.#lower : key))
+    return this.#updateValid(cursor.seek(compareBytes(key, this.#lower) < 0 ? this.#lower : key))
   }
 
   seekForPrev(key: Uint8Array): boolean {
     checkBytes('key', key)
     const cursor = this.#open()
     const bounded = this.#upper.length > 0 && compareBytes(key, this.#upper) >= 0
-    return this.#settle(bounded ? cursor.seekBack(this.#upper, false) : cursor.seekBack(key, true))
+    return this.#updateValid(bounded ? cursor.seekBack(this.#upper, false) : cursor.seekBack(key, true))
   }
 
   seekToFirst(): boolean {
     const cursor = this.#open()
-    return this.#settle(this.#lower.length > 0 ? cursor.seek(this.#lower) : cursor.seekToFirst())
+    return this.#updateValid(this.#lower.length > 0 ? cursor.seek(this.#lower) : cursor.seekToFirst())
   }
 
   seekToLast(): boolean {
     const cursor = this.#open()
-    return this.#settle(this.#upper.length > 0 ? cursor.seekBack(this.#upper, false) : cursor.seekToLast())
+    return this.#updateValid(this.#upper.length > 0 ? cursor.seekBack(this.#upper, false) : cursor.seekToLast())
   }
 
   next(): boolean {
-    return this.#settle(this.#positioned().next())
+    return this.#updateValid(this.#positioned().next())
   }
 
   prev(): boolean {
-    return this.#settle(this.#positioned().previous())
+    return this.#updateValid(this.#positioned().previous())
   }
 
   close(): void {
     this.#lifetime.ended = true
-    this.#inside = false
+    this.#isInBounds = false
     this.#cursor = undefined
   }
 
@@ -264,17 +264,17 @@ class MemoryIterator implements EngineIterator {
 
   #positioned(): TreeCursor {
     const cursor = this.#open()
-    assert(this.#inside, 'iterator must be valid')
+    assert(this.#isInBounds, 'iterator must be valid')
     return cursor
   }
 
   /** Checks both bounds, because a seek can overshoot the opposite bound too. */
-  #settle(found: boolean): boolean {
+  #updateValid(found: boolean): boolean {
     const cursor = this.#cursor!
-    this.#inside =
+    this.#isInBounds =
       found &&
       (this.#upper.length === 0 || compareBytes(cursor.key, this.#upper) < 0) &&
       (this.#lower.length === 0 || compareBytes(cursor.key, this.#lower) >= 0)
-    return this.#inside
+    return this.#isInBounds
   }
 }

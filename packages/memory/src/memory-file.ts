@@ -6,7 +6,7 @@ import type { DiskMeter } from './disk-meter.ts'
 export interface FileHost {
   readonly meter: DiskMeter
   /** Counts a sync and notifies the listeners before and after `persist`, which makes the changes durable. */
-  syncing(path: string, settle: () => void): void
+  runSync(path: string, persist: () => void): void
 }
 
 const syncCheck = is.oneOf('data', 'all')
@@ -27,7 +27,7 @@ export class MemoryFile implements File {
     this.#file = file
     this.#host = host
     this.#writable = writable
-    file.use()
+    file.retain()
   }
 
   async sizeBytes(): Promise<number> {
@@ -53,8 +53,8 @@ export class MemoryFile implements File {
     if (sync === undefined) return
     // A test can still inject a power failure between the write and the sync, because listeners are notified before
     // anything becomes durable.
-    const mark = this.#file.mark
-    this.#host.syncing(this.path, () => this.#file.settle(mark, sync))
+    const changeSeq = this.#file.changeSeq
+    this.#host.runSync(this.path, () => this.#file.makeDurable(changeSeq, sync))
   }
 
   async append(chunks: readonly Uint8Array[]): Promise<number> {
@@ -71,7 +71,7 @@ export class MemoryFile implements File {
     assertOffset(offset)
     assertOffset(offset + lengthBytes)
     await this.#begin('allocate')
-    this.#host.meter.assertRoom(this.#file.pagesForReserve(offset + lengthBytes), this.path)
+    this.#host.meter.assertFreeSpace(this.#file.pagesForReserve(offset + lengthBytes), this.path)
     this.#file.reserve(offset + lengthBytes)
   }
 
@@ -85,9 +85,9 @@ export class MemoryFile implements File {
   async sync(what: 'data' | 'all'): Promise<void> {
     checkArgument('what', what, syncCheck)
     // Read before the `await`, so that the sync does not cover writes that have not resolved yet.
-    const mark = this.#file.mark
+    const changeSeq = this.#file.changeSeq
     await this.#begin()
-    this.#host.syncing(this.path, () => this.#file.settle(mark, what))
+    this.#host.runSync(this.path, () => this.#file.makeDurable(changeSeq, what))
   }
 
   async close(): Promise<void> {
@@ -109,7 +109,7 @@ export class MemoryFile implements File {
 
   #write(chunks: readonly Uint8Array[], offset: number): void {
     const data = concatBytes(...chunks)
-    this.#host.meter.assertRoom(this.#file.pagesForWrite(offset, data.length), this.path)
+    this.#host.meter.assertFreeSpace(this.#file.pagesForWrite(offset, data.length), this.path)
     this.#file.write(data, offset)
   }
 }

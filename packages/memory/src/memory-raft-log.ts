@@ -56,11 +56,11 @@ class MemoryRaftLog implements RaftLogEngine {
     checkArgument('changes', changes, changesCheck)
     this.#checkOpen()
     const changed = new Map<RegionId, RegionLog | undefined>()
-    const look = (regionId: RegionId): RegionLog | undefined =>
+    const lookup = (regionId: RegionId): RegionLog | undefined =>
       changed.has(regionId) ? changed.get(regionId) : this.#regions.get(regionId)
     let writtenBytes = 0
     for (const change of changes) {
-      const log = look(change.regionId)
+      const log = lookup(change.regionId)
       const next = applied(log, change)
       writtenBytes += sizeOf(change)
       if (next !== log) changed.set(change.regionId, next)

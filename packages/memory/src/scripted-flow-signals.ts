@@ -1,20 +1,20 @@
 import {
   assert,
   type ColumnFamily,
+  type CompactionBacklog,
   checkArgument,
   columnFamilies,
-  type EngineBrakes,
-  engineBrakesCheck,
   type FlowSignals,
   is,
-  type TreeDebt,
+  type WriteStallThresholds,
+  writeStallThresholdsCheck,
 } from '@stratakv/core'
 
 export interface ScriptedFlowSignalsOptions {
   /** The column families of each LSM tree. Default: one tree per column family, as in TiKV. */
   readonly trees?: readonly (readonly ColumnFamily[])[]
   /** Default: no write stall thresholds. */
-  readonly brakes?: EngineBrakes
+  readonly stallThresholds?: WriteStallThresholds
 }
 
 /** Fake {@link FlowSignals} whose compaction backlog is set by a test. */
@@ -22,14 +22,14 @@ export interface ScriptedFlowSignals extends FlowSignals {
   /** The number of in-flight range deletions to report. */
   rangeDeletionCount: number
   /** Sets the compaction backlog of the tree that contains `cf`. Omitted fields keep their values. */
-  owe(cf: ColumnFamily, debt: Partial<Omit<TreeDebt, 'columnFamilies'>>): void
+  setBacklog(cf: ColumnFamily, backlog: Partial<Omit<CompactionBacklog, 'columnFamilies'>>): void
   /** Stops reporting backlogs, as if the engine were closed. */
   close(): void
 }
 
 const scriptedFlowSignalsOptionsCheck = is.options<ScriptedFlowSignalsOptions>({
   trees: is.arrayOf(is.arrayOf(is.columnFamily)),
-  brakes: engineBrakesCheck,
+  stallThresholds: writeStallThresholdsCheck,
 })
 
 /** Creates {@link FlowSignals} for flow control tests. Initially no tree has a backlog. */
@@ -38,21 +38,21 @@ export function scriptedFlowSignals(options: ScriptedFlowSignalsOptions = {}): S
   const trees = options.trees ?? columnFamilies.map((cf) => [cf])
   const isComplete = columnFamilies.every((cf) => trees.flat().filter((name) => name === cf).length === 1)
   assert(isComplete, 'each column family must be in exactly one tree')
-  let debts: readonly TreeDebt[] = trees.map((tree) => ({
+  let backlogs: readonly CompactionBacklog[] = trees.map((tree) => ({
     columnFamilies: tree,
     waitingMemtables: 0,
     level0Files: 0,
     pendingCompactionBytes: 0,
   }))
   return {
-    brakes: options.brakes ?? {},
+    stallThresholds: options.stallThresholds ?? {},
     rangeDeletionCount: 0,
-    debts: () => debts,
-    owe(cf, change) {
-      debts = debts.map((debt) => (debt.columnFamilies.includes(cf) ? { ...debt, ...change } : debt))
+    backlogs: () => backlogs,
+    setBacklog(cf, change) {
+      backlogs = backlogs.map((backlog) => (backlog.columnFamilies.includes(cf) ? { ...backlog, ...change } : backlog))
     },
     close() {
-      debts = []
+      backlogs = []
     },
   }
 }

@@ -1,4 +1,4 @@
-import { assert, below, compareBytes, emptyBytes, equalBytes, type Random } from '@stratakv/core'
+import { assert, compareBytes, emptyBytes, equalBytes, type Random, randomBelow } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import { bytesBefore, CopyOnWriteTree, findValue, type TreeNode } from '../src/copy-on-write-tree.ts'
 import { TreeCursor } from '../src/tree-cursor.ts'
@@ -42,7 +42,10 @@ function checkInvariants(node: TreeNode, lower: Uint8Array, upper: Uint8Array, i
     checkInvariants(child, index === 0 ? lower : node.keys[index]!, node.keys[index + 1] ?? upper, false),
   )
   assert(new Set(depths).size === 1, 'all leaves are equally deep')
-  assert(node.bytes === node.children.reduce((sum, child) => sum + child.bytes, 0), 'a branch has the correct byte total')
+  assert(
+    node.bytes === node.children.reduce((sum, child) => sum + child.bytes, 0),
+    'a branch has the correct byte total',
+  )
   return depths[0]! + 1
 }
 
@@ -51,29 +54,29 @@ describe('copy-on-write tree', () => {
     for (const seed of [1, 2, 3]) {
       const random = seeded(seed)
       const tree = new CopyOnWriteTree()
-      const twin = new Map<number, Uint8Array>()
+      const model = new Map<number, Uint8Array>()
       for (let round = 0; round < 60; round++) {
         const growing = round % 20 < 12
         for (let change = 0; change < 150; change++) {
-          const index = below(random, 4000)
-          if (below(random, 10) < (growing ? 8 : 2)) {
-            const value = new Uint8Array(below(random, 20))
+          const index = randomBelow(random, 4000)
+          if (randomBelow(random, 10) < (growing ? 8 : 2)) {
+            const value = new Uint8Array(randomBelow(random, 20))
             tree.put(numbered(index), value)
-            twin.set(index, value)
+            model.set(index, value)
           } else {
             tree.remove(numbered(index))
-            twin.delete(index)
+            model.delete(index)
           }
         }
         if (round % 7 === 6) {
-          const start = below(random, 4000)
-          const end = start + below(random, 1500)
+          const start = randomBelow(random, 4000)
+          const end = start + randomBelow(random, 1500)
           tree.removeRange(numbered(start), numbered(end))
-          for (const index of [...twin.keys()]) if (index >= start && index < end) twin.delete(index)
+          for (const index of [...model.keys()]) if (index >= start && index < end) model.delete(index)
         }
         if (round % 5 === 0) tree.freeze()
         checkInvariants(tree.root, emptyBytes, emptyBytes, true)
-        const expected = [...twin.keys()].toSorted((left, right) => left - right)
+        const expected = [...model.keys()].toSorted((left, right) => left - right)
         expect(keysOf(tree.root).map((key) => (key[0]! << 16) | (key[1]! << 8) | key[2]!)).toEqual(expected)
       }
       tree.removeRange(emptyBytes, emptyBytes)

@@ -1,13 +1,13 @@
 import { fileSystemCompliance } from '@stratakv/core/compliance'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { describe, expect, it } from 'vitest'
-import { dice } from './dice.ts'
+import { seededRng } from './seeded-rng.ts'
 
 const t = { describe, it, expect }
 
 describe('a memory disk', () => {
   fileSystemCompliance(t, {
-    create: async () => mounted(createMemoryDisk({ random: dice(1) })),
+    create: async () => mounted(createMemoryDisk({ random: seededRng(1) })),
     ownDisk: true,
     powerCuts: true,
   })
@@ -15,7 +15,7 @@ describe('a memory disk', () => {
 
 describe('a memory disk after a power failure', () => {
   fileSystemCompliance(t, {
-    create: async () => mounted(createMemoryDisk({ random: dice(2) }).clonePowerCut()),
+    create: async () => mounted(createMemoryDisk({ random: seededRng(2) }).clonePowerCut()),
     ownDisk: true,
     powerCuts: true,
   })

@@ -1,10 +1,10 @@
 import { KiB, NoSpaceError } from '@stratakv/core'
 import { createMemoryDisk, type SyncPoint } from '@stratakv/memory'
 import { expect, it } from 'vitest'
-import { dice } from './dice.ts'
+import { seededRng } from './seeded-rng.ts'
 
 it('counts syncs and notifies listeners before and after each', async () => {
-  const disk = createMemoryDisk({ random: dice(1) })
+  const disk = createMemoryDisk({ random: seededRng(1) })
   const points: SyncPoint[] = []
   const stop = disk.onSync((point) => points.push(point))
   const file = await disk.open('/a', 'create-new')
@@ -15,21 +15,21 @@ it('counts syncs and notifies listeners before and after each', async () => {
   await file.sync('all')
   expect(disk.syncs).toEqual({ fileCount: 2, directoryCount: 1 })
   expect(points).toEqual([
-    { moment: 'before', kind: 'file', path: '/a', order: 1 },
-    { moment: 'after', kind: 'file', path: '/a', order: 1 },
-    { moment: 'before', kind: 'directory', path: '/', order: 2 },
-    { moment: 'after', kind: 'directory', path: '/', order: 2 },
+    { phase: 'before', kind: 'file', path: '/a', seq: 1 },
+    { phase: 'after', kind: 'file', path: '/a', seq: 1 },
+    { phase: 'before', kind: 'directory', path: '/', seq: 2 },
+    { phase: 'after', kind: 'directory', path: '/', seq: 2 },
   ])
 })
 
 it('can be cloned at every sync: data is uncertain before it and durable after it', async () => {
-  const disk = createMemoryDisk({ random: dice(2) })
+  const disk = createMemoryDisk({ random: seededRng(2) })
   const file = await disk.open('/a', 'create-new')
   await disk.syncDirectory('/')
   await file.append([Uint8Array.of(1)])
   const clones = { before: Array.of<ReturnType<typeof disk.clonePowerCut>>(), after: Array.of<typeof disk>() }
-  disk.onSync(({ moment }) => {
-    for (let cut = 0; cut < 30; cut++) clones[moment].push(disk.clonePowerCut())
+  disk.onSync(({ phase }) => {
+    for (let cut = 0; cut < 30; cut++) clones[phase].push(disk.clonePowerCut())
   })
   await file.sync('data')
   const sizes = (disks: readonly (typeof disk)[]) =>
@@ -39,7 +39,7 @@ it('can be cloned at every sync: data is uncertain before it and durable after i
 })
 
 it('is independent of its clones', async () => {
-  const disk = createMemoryDisk({ random: dice(3) })
+  const disk = createMemoryDisk({ random: seededRng(3) })
   const file = await disk.open('/a', 'create-new')
   await file.append([new Uint8Array(9000).fill(1)])
   await file.sync('all')
@@ -63,15 +63,15 @@ it('is independent of its clones', async () => {
 })
 
 it('is full at its capacity, but preallocated space can still be written', async () => {
-  const disk = createMemoryDisk({ random: dice(4) }, { capacityBytes: KiB(64) })
+  const disk = createMemoryDisk({ random: seededRng(4) }, { capacityBytes: KiB(64) })
   const reserved = await disk.open('/reserved', 'create-new')
   await reserved.allocate(0, KiB(16))
   const file = await disk.open('/a', 'create-new')
   await file.append([new Uint8Array(KiB(48)).fill(1)])
   expect(await disk.diskSpace('/')).toEqual({ capacityBytes: KiB(64), availableBytes: 0 })
-  const refusal = await file.append([Uint8Array.of(1)]).catch((error: unknown) => error)
-  expect(refusal).toBeInstanceOf(NoSpaceError)
-  expect((refusal as NoSpaceError).path).toBe('/a')
+  const failure = await file.append([Uint8Array.of(1)]).catch((error: unknown) => error)
+  expect(failure).toBeInstanceOf(NoSpaceError)
+  expect((failure as NoSpaceError).path).toBe('/a')
   await expect(reserved.allocate(0, KiB(20))).rejects.toBeInstanceOf(NoSpaceError)
   expect(await file.sizeBytes()).toBe(KiB(48))
   await file.writeAt([new Uint8Array(KiB(48)).fill(2)], 0)
@@ -84,7 +84,7 @@ it('is full at its capacity, but preallocated space can still be written', async
 })
 
 it('exposes a caller that reuses its buffer before the write has resolved', async () => {
-  const disk = createMemoryDisk({ random: dice(5) })
+  const disk = createMemoryDisk({ random: seededRng(5) })
   const file = await disk.open('/a', 'create-new')
   const buffer = Uint8Array.of(1, 2, 3)
   const write = file.append([buffer])
@@ -96,7 +96,7 @@ it('exposes a caller that reuses its buffer before the write has resolved', asyn
 })
 
 it('releases its locks in a power failure', async () => {
-  const disk = createMemoryDisk({ random: dice(6) })
+  const disk = createMemoryDisk({ random: seededRng(6) })
   await disk.lock('/LOCK')
   const lock = await disk.clonePowerCut().lock('/LOCK')
   await lock.release()

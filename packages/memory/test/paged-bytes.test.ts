@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { PagedBytes, pageBytes } from '../src/paged-bytes.ts'
 
-interface Twins {
+interface PagesAndModel {
   pages: PagedBytes
   plain: Uint8Array
 }
@@ -25,8 +25,8 @@ const step = fc.oneof(
 it('behaves like a plain byte array, and its clones are independent', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 25 }), (steps) => {
-      let one: Twins = { pages: new PagedBytes(), plain: new Uint8Array(0) }
-      let other: Twins = { pages: one.pages.clone(), plain: new Uint8Array(0) }
+      let one: PagesAndModel = { pages: new PagedBytes(), plain: new Uint8Array(0) }
+      let other: PagesAndModel = { pages: one.pages.clone(), plain: new Uint8Array(0) }
       for (const each of steps) {
         if (each.type === 'write') {
           const data = new Uint8Array(each.length).fill(each.tag)

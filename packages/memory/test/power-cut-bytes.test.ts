@@ -1,8 +1,8 @@
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { dice } from './dice.ts'
+import { seededRng } from './seeded-rng.ts'
 
 const sector = 512
 
@@ -21,14 +21,14 @@ describe('file contents after a power failure', () => {
     )
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 9 }), fc.integer(), async (steps, seed) => {
-        const disk = createMemoryDisk({ random: dice(seed) })
+        const disk = createMemoryDisk({ random: seededRng(seed) })
         const file = await createdFile(disk, '/a')
-        let certain: Uint8Array = new Uint8Array(0)
+        let durable: Uint8Array = new Uint8Array(0)
         let pending: { offset: number; data: Uint8Array }[] = []
         for (const [index, each] of steps.entries()) {
           if (each.type === 'sync') {
             await file.sync('data')
-            certain = over(certain, pending)
+            durable = over(durable, pending)
             pending = []
           } else {
             const data = new Uint8Array(each.length).fill(index + 1)
@@ -38,9 +38,9 @@ describe('file contents after a power failure', () => {
         }
         for (let cut = 0; cut < 8; cut++) {
           const found = await contentOf(disk.clonePowerCut(), '/a')
-          expect(found.length).toBeGreaterThanOrEqual(certain.length)
-          expect(found.length).toBeLessThanOrEqual(over(certain, pending).length)
-          for (let start = 0; start < found.length; start += sector) expectExplained(found, start, certain, pending)
+          expect(found.length).toBeGreaterThanOrEqual(durable.length)
+          expect(found.length).toBeLessThanOrEqual(over(durable, pending).length)
+          for (let start = 0; start < found.length; start += sector) expectExplained(found, start, durable, pending)
         }
       }),
       { numRuns: 150 },
@@ -48,7 +48,7 @@ describe('file contents after a power failure', () => {
   })
 
   it('cover every outcome: all, none, a torn write, and a later write without an earlier one', async () => {
-    const random = dice(7)
+    const random = seededRng(7)
     const disk = createMemoryDisk({ random })
     const file = await createdFile(disk, '/a')
     await file.writeAt([new Uint8Array(sector * 4)], 0)
@@ -66,7 +66,7 @@ describe('file contents after a power failure', () => {
   })
 
   it('may be zeros if the new size was persisted before the data', async () => {
-    const disk = createMemoryDisk({ random: dice(3) })
+    const disk = createMemoryDisk({ random: seededRng(3) })
     const file = await createdFile(disk, '/a')
     await file.append([new Uint8Array(sector * 2).fill(1)])
     const tails = new Set<string>()
@@ -88,11 +88,11 @@ describe('file contents after a power failure', () => {
   })
 
   it('may be lost between the write and the sync of one call', async () => {
-    const disk = createMemoryDisk({ random: dice(13) })
+    const disk = createMemoryDisk({ random: seededRng(13) })
     const file = await createdFile(disk, '/a')
     const before: MemoryDisk[] = []
-    disk.onSync(({ moment }) => {
-      if (moment === 'before') for (let cut = 0; cut < 40; cut++) before.push(disk.clonePowerCut())
+    disk.onSync(({ phase }) => {
+      if (phase === 'before') for (let cut = 0; cut < 40; cut++) before.push(disk.clonePowerCut())
     })
     await file.writeAt([Uint8Array.of(1)], 0, 'data')
     const sizes = new Set<number>()
@@ -133,7 +133,7 @@ describe('file contents after a power failure', () => {
   })
 
   it('become durable, oldest first, when more than 32 MiB are unsynced', async () => {
-    const disk = createMemoryDisk({ random: dice(5) })
+    const disk = createMemoryDisk({ random: seededRng(5) })
     const file = await createdFile(disk, '/a')
     for (let index = 0; index < 34; index++) await file.append([new Uint8Array(2 ** 20).fill(index + 1)])
     for (let cut = 0; cut < 8; cut++) {
@@ -146,7 +146,7 @@ describe('file contents after a power failure', () => {
 /** Simulates 60 power failures after the same history and counts the resulting sizes of `/a`. */
 async function survivalCounts(history: (disk: MemoryDisk) => Promise<unknown>): Promise<Map<string, number>> {
   const counts = new Map<string, number>()
-  const disk = createMemoryDisk({ random: dice(11) })
+  const disk = createMemoryDisk({ random: seededRng(11) })
   await history(disk)
   for (let cut = 0; cut < 60; cut++) {
     const size = String((await contentOf(disk.clonePowerCut(), '/a')).length)
@@ -182,14 +182,14 @@ function over(base: Uint8Array, writes: readonly { offset: number; data: Uint8Ar
 function expectExplained(
   found: Uint8Array,
   start: number,
-  certain: Uint8Array,
+  durable: Uint8Array,
   pending: readonly { offset: number; data: Uint8Array }[],
 ): void {
   const end = Math.min(found.length, start + sector)
   const touching = pending.filter(({ offset, data }) => offset < end && offset + data.length > start)
   for (let subset = 0; subset < 1 << touching.length; subset++) {
     const expected = new Uint8Array(end)
-    expected.set(certain.subarray(0, end))
+    expected.set(durable.subarray(0, end))
     for (const [index, { offset, data }] of touching.entries()) {
       if (subset & (1 << index))
         for (let at = Math.max(start, offset); at < Math.min(end, offset + data.length); at++)
@@ -201,10 +201,10 @@ function expectExplained(
 }
 
 it('is deterministic for a given RNG', async () => {
-  const disk = createMemoryDisk({ random: dice(1) })
+  const disk = createMemoryDisk({ random: seededRng(1) })
   const file = await createdFile(disk, '/a')
   for (let index = 0; index < 20; index++) await file.append([new Uint8Array(700).fill(index + 1)])
-  const first = await contentOf(disk.clonePowerCut(dice(99)), '/a')
-  below(dice(1), 6)
-  expect(await contentOf(disk.clonePowerCut(dice(99)), '/a')).toEqual(first)
+  const first = await contentOf(disk.clonePowerCut(seededRng(99)), '/a')
+  randomBelow(seededRng(1), 6)
+  expect(await contentOf(disk.clonePowerCut(seededRng(99)), '/a')).toEqual(first)
 })

@@ -1,11 +1,11 @@
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { dice } from './dice.ts'
+import { seededRng } from './seeded-rng.ts'
 
 describe('directory entries after a power failure', () => {
   it('are durable only once their directory is synced, even if the data is', async () => {
-    const disk = createMemoryDisk({ random: dice(1) })
+    const disk = createMemoryDisk({ random: seededRng(1) })
     const file = await disk.open('/a', 'create-new')
     await file.append([Uint8Array.of(1)])
     await file.sync('all')
@@ -15,19 +15,19 @@ describe('directory entries after a power failure', () => {
   })
 
   it('of a synced directory are lost if the entry of that directory is', async () => {
-    const disk = createMemoryDisk({ random: dice(2) })
-    await disk.createDirectory('/folder')
-    await writeCertain(disk, '/folder/a', 1)
-    await disk.syncDirectory('/folder')
-    expect(outcomes(await cuts(disk))).toEqual(['', '/folder/a=1'])
+    const disk = createMemoryDisk({ random: seededRng(2) })
+    await disk.createDirectory('/dir')
+    await writeDurableFile(disk, '/dir/a', 1)
+    await disk.syncDirectory('/dir')
+    expect(outcomes(await cuts(disk))).toEqual(['', '/dir/a=1'])
     await disk.syncDirectory('/')
-    expect(outcomes(await cuts(disk))).toEqual(['/folder/a=1'])
+    expect(outcomes(await cuts(disk))).toEqual(['/dir/a=1'])
   })
 
   it('are the old or the new one after a rename over an existing file', async () => {
-    const disk = createMemoryDisk({ random: dice(3) })
-    await writeCertain(disk, '/current', 1)
-    await writeCertain(disk, '/next', 2)
+    const disk = createMemoryDisk({ random: seededRng(3) })
+    await writeDurableFile(disk, '/current', 1)
+    await writeDurableFile(disk, '/next', 2)
     await disk.syncDirectory('/')
     await disk.rename('/next', '/current')
     expect(outcomes(await cuts(disk))).toEqual(['/current=1 /next=2', '/current=2'])
@@ -36,8 +36,8 @@ describe('directory entries after a power failure', () => {
   })
 
   it('follow a file through several renames', async () => {
-    const disk = createMemoryDisk({ random: dice(4) })
-    await writeCertain(disk, '/a', 1)
+    const disk = createMemoryDisk({ random: seededRng(4) })
+    await writeDurableFile(disk, '/a', 1)
     await disk.syncDirectory('/')
     await disk.rename('/a', '/b')
     await disk.rename('/b', '/c')
@@ -45,8 +45,8 @@ describe('directory entries after a power failure', () => {
   })
 
   it('reappear if their removal was not synced, with the synced contents of the file', async () => {
-    const disk = createMemoryDisk({ random: dice(5) })
-    await writeCertain(disk, '/a', 1)
+    const disk = createMemoryDisk({ random: seededRng(5) })
+    await writeDurableFile(disk, '/a', 1)
     await disk.syncDirectory('/')
     await disk.remove('/a')
     expect(outcomes(await cuts(disk))).toEqual(['', '/a=1'])
@@ -55,8 +55,8 @@ describe('directory entries after a power failure', () => {
   })
 
   it('that are hard links to one file remain so', async () => {
-    const disk = createMemoryDisk({ random: dice(6) })
-    await writeCertain(disk, '/a', 1)
+    const disk = createMemoryDisk({ random: seededRng(6) })
+    await writeDurableFile(disk, '/a', 1)
     await disk.link('/a', '/b')
     await disk.syncDirectory('/')
     const file = await disk.open('/a', 'write')
@@ -65,13 +65,13 @@ describe('directory entries after a power failure', () => {
     const clone = disk.clonePowerCut()
     const cloned = await clone.open('/b', 'write')
     await cloned.writeAt([Uint8Array.of(7)], 0)
-    expect(await picture(clone)).toBe('/a=7 /b=7')
+    expect(await describeFiles(clone)).toBe('/a=7 /b=7')
   })
 
   it('never lose a file that moves into a directory whose own entry is not durable', async () => {
-    const disk = createMemoryDisk({ random: dice(7) })
+    const disk = createMemoryDisk({ random: seededRng(7) })
     await disk.createDirectory('/old')
-    await writeCertain(disk, '/old/a', 1)
+    await writeDurableFile(disk, '/old/a', 1)
     await disk.syncDirectory('/old')
     await disk.syncDirectory('/')
     await disk.createDirectory('/new/deep')
@@ -82,10 +82,10 @@ describe('directory entries after a power failure', () => {
   })
 
   it('never lose a file that moved out of a directory before it was removed', async () => {
-    const disk = createMemoryDisk({ random: dice(8) })
+    const disk = createMemoryDisk({ random: seededRng(8) })
     await disk.createDirectory('/old')
     await disk.createDirectory('/kept')
-    await writeCertain(disk, '/old/a', 1)
+    await writeDurableFile(disk, '/old/a', 1)
     for (const path of ['/old', '/kept', '/']) await disk.syncDirectory(path)
     await disk.rename('/old/a', '/kept/a')
     await disk.removeDirectory('/old')
@@ -94,10 +94,10 @@ describe('directory entries after a power failure', () => {
   })
 
   it('of moved directories are always reachable from the root', async () => {
-    const disk = createMemoryDisk({ random: dice(9) })
+    const disk = createMemoryDisk({ random: seededRng(9) })
     for (const path of ['/a', '/b']) {
       await disk.createDirectory(path)
-      await writeCertain(disk, `${path}/file`, path === '/a' ? 1 : 2)
+      await writeDurableFile(disk, `${path}/file`, path === '/a' ? 1 : 2)
       await disk.syncDirectory(path)
     }
     await disk.syncDirectory('/')
@@ -108,8 +108,8 @@ describe('directory entries after a power failure', () => {
   })
 
   it('are not covered by a directory sync that started before their call resolved', async () => {
-    const disk = createMemoryDisk({ random: dice(10) })
-    await writeCertain(disk, '/a', 1)
+    const disk = createMemoryDisk({ random: seededRng(10) })
+    await writeDurableFile(disk, '/a', 1)
     await disk.syncDirectory('/')
     await Promise.all([disk.rename('/a', '/b'), disk.syncDirectory('/')])
     expect(outcomes(await cuts(disk))).toEqual(['/a=1', '/b=1'])
@@ -122,16 +122,16 @@ describe('directory entries after a power failure', () => {
       { weight: 5, arbitrary: fc.record({ type: fc.constant('rename' as const), from: name, to: name }) },
       {
         weight: 1,
-        arbitrary: fc.record({ type: fc.constant('sync' as const), folder: fc.constantFrom('/', '/d', '/e') }),
+        arbitrary: fc.record({ type: fc.constant('sync' as const), directory: fc.constantFrom('/', '/d', '/e') }),
       },
     )
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 12 }), fc.integer(), async (steps, seed) => {
-        const disk = createMemoryDisk({ random: dice(seed) })
+        const disk = createMemoryDisk({ random: seededRng(seed) })
         for (const directory of ['/d', '/e']) await disk.createDirectory(directory)
-        await writeCertain(disk, '/a', 1)
-        await writeCertain(disk, '/b', 2)
-        await writeCertain(disk, '/d/a', 3)
+        await writeDurableFile(disk, '/a', 1)
+        await writeDurableFile(disk, '/b', 2)
+        await writeDurableFile(disk, '/d/a', 3)
         for (const directory of ['/', '/d', '/e']) await disk.syncDirectory(directory)
         /** The path of each file. Renames to a path that exists are skipped. */
         const placed = new Map([
@@ -139,26 +139,26 @@ describe('directory entries after a power failure', () => {
           ['/b', 2],
           ['/d/a', 3],
         ])
-        const certain = new Map<number, Set<string>>([...placed].map(([path, file]) => [file, new Set([path])]))
+        const durable = new Map<number, Set<string>>([...placed].map(([path, file]) => [file, new Set([path])]))
         for (const each of steps) {
           if (each.type === 'sync') {
-            await disk.syncDirectory(each.folder)
-            for (const [path, file] of placed) if (parentOf(path) === each.folder) certain.set(file, new Set([path]))
+            await disk.syncDirectory(each.directory)
+            for (const [path, file] of placed) if (parentOf(path) === each.directory) durable.set(file, new Set([path]))
           } else {
             const file = placed.get(each.from)
             if (file === undefined || placed.has(each.to)) continue
             await disk.rename(each.from, each.to)
             placed.delete(each.from)
             placed.set(each.to, file)
-            certain.get(file)!.add(each.to)
+            durable.get(file)!.add(each.to)
           }
         }
         for (let cut = 0; cut < 6; cut++) {
-          const found = (await picture(disk.clonePowerCut())).split(' ').filter((entry) => entry !== '')
+          const found = (await describeFiles(disk.clonePowerCut())).split(' ').filter((entry) => entry !== '')
           expect(found.map((entry) => entry.at(-1)).sort()).toEqual(['1', '2', '3'])
           for (const entry of found) {
             const [path, file] = entry.split('=')
-            expect([...certain.get(Number(file))!]).toContain(path)
+            expect([...durable.get(Number(file))!]).toContain(path)
           }
         }
       }),
@@ -168,7 +168,7 @@ describe('directory entries after a power failure', () => {
 })
 
 /** Creates a file with one byte, which is durable. The file's name is not. */
-async function writeCertain(disk: MemoryDisk, path: string, value: number): Promise<void> {
+async function writeDurableFile(disk: MemoryDisk, path: string, value: number): Promise<void> {
   const file = await disk.open(path, 'create-new')
   await file.append([Uint8Array.of(value)])
   await file.sync('all')
@@ -177,7 +177,7 @@ async function writeCertain(disk: MemoryDisk, path: string, value: number): Prom
 
 /** The files after each of 40 simulated power failures from the current state. */
 function cuts(disk: MemoryDisk): Promise<string[]> {
-  return Promise.all(Array.from({ length: 40 }, () => picture(disk.clonePowerCut())))
+  return Promise.all(Array.from({ length: 40 }, () => describeFiles(disk.clonePowerCut())))
 }
 
 function outcomes(found: readonly string[]): string[] {
@@ -185,11 +185,11 @@ function outcomes(found: readonly string[]): string[] {
 }
 
 /** Every file with its first byte: `/a=1 /directory/b=2`. */
-async function picture(disk: MemoryDisk, directory = ''): Promise<string> {
+async function describeFiles(disk: MemoryDisk, directory = ''): Promise<string> {
   const entries: string[] = []
   for (const { name, kind } of await disk.list(directory)) {
     const path = `${directory}/${name}`
-    if (kind === 'directory') entries.push(await picture(disk, path))
+    if (kind === 'directory') entries.push(await describeFiles(disk, path))
     else {
       const file = await disk.open(path, 'read')
       const byte = new Uint8Array(1)

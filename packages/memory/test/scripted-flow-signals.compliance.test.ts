@@ -6,7 +6,7 @@ const scripts: Record<string, ScriptedFlowSignalsOptions> = {
   'a tree for each column family': {},
   'one tree': {
     trees: [['default', 'lock', 'write', 'raft']],
-    brakes: { level0Files: { slow: 8, stop: 12 } },
+    stallThresholds: { level0Files: { slow: 8, stop: 12 } },
   },
 }
 
@@ -25,8 +25,10 @@ for (const [name, script] of Object.entries(scripts)) {
               signals.rangeDeletionCount--
             },
             load: {
-              write: () => signals.owe('write', { waitingMemtables: 1, level0Files: 9, pendingCompactionBytes: 1000 }),
-              rest: () => signals.owe('write', { waitingMemtables: 0, level0Files: 0, pendingCompactionBytes: 0 }),
+              write: () =>
+                signals.setBacklog('write', { waitingMemtables: 1, level0Files: 9, pendingCompactionBytes: 1000 }),
+              idle: () =>
+                signals.setBacklog('write', { waitingMemtables: 0, level0Files: 0, pendingCompactionBytes: 0 }),
             },
             close: () => signals.close(),
           }
@@ -38,9 +40,9 @@ for (const [name, script] of Object.entries(scripts)) {
 
 it('changes only the given fields', () => {
   const signals = scriptedFlowSignals({ trees: [['raft'], ['default', 'lock', 'write']] })
-  signals.owe('lock', { level0Files: 7 })
-  signals.owe('write', { waitingMemtables: 2 })
-  expect(signals.debts()).toMatchObject([
+  signals.setBacklog('lock', { level0Files: 7 })
+  signals.setBacklog('write', { waitingMemtables: 2 })
+  expect(signals.backlogs()).toMatchObject([
     { columnFamilies: ['raft'], waitingMemtables: 0, level0Files: 0 },
     { columnFamilies: ['default', 'lock', 'write'], waitingMemtables: 2, level0Files: 7, pendingCompactionBytes: 0 },
   ])

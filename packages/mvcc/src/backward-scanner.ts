@@ -12,7 +12,7 @@ import { decodeWrite, isFenced } from './write-record.ts'
  * one instead of stepping. The limit is twice `stepsBeforeSeek`, because any step may find the result, and after a seek
  * the cursor has to move back (TiKV `reader/scanner/backward.rs`).
  */
-export const stepsBeforeSeekBackward = 16
+const stepsBeforeSeekBackward = 16
 
 /**
  * Scans keys in descending order. The write cursor reaches the oldest version of a key first, and moves on to the

@@ -14,8 +14,8 @@ export { commitKey } from './actions/commit.ts'
 export { type GcOutcome, gcKey } from './actions/gc.ts'
 export {
   acquirePessimisticLock,
-  type LockQuestion,
-  lockQuestionCheck,
+  type LockReturnMode,
+  lockReturnModeCheck,
   type PessimisticLockOutcome,
   type PessimisticLockProperties,
 } from './actions/pessimistic-lock.ts'
@@ -42,12 +42,12 @@ export {
   rollbackPessimisticLock,
 } from './actions/rollback.ts'
 export {
+  type CheckTxnStatusOptions,
   checkSecondaryLock,
   checkTxnStatus,
   heartbeat,
   type SecondaryStatus,
   type TxnStatus,
-  type TxnStatusQuestion,
 } from './actions/txn-status.ts'
 export { MvccCorruptionError, type RecordKind } from './corruption-error.ts'
 export {
@@ -75,11 +75,11 @@ export {
 } from './errors.ts'
 export { type GarbagePage, type GarbageScan, scanGarbage, type VersionsToScan } from './garbage-scan.ts'
 export {
+  checkLockConflict,
+  checkMemoryLockConflict,
   type IsolationLevel,
   isolationLevelCheck,
-  judgeLock,
-  judgeMemoryLock,
-  type LockVerdict,
+  type LockCheckResult,
   type ReadView,
 } from './isolation.ts'
 export {
@@ -112,7 +112,6 @@ export { MvccTxn } from './mvcc-txn.ts'
 export { batchGet, pointGet, type ReadOutcome } from './point-get.ts'
 export { type CommitRecord, MvccReader, type OverlappedWrite, withReader } from './reader.ts'
 export {
-  type KeyRange,
   openRecordCache,
   type RecordCache,
   type RecordCacheDeps,

@@ -26,7 +26,7 @@ export interface ReadView {
 }
 
 /** What a read does about a lock: ignore it, return the lock's own value (`read-through`), or fail with the error. */
-export type LockVerdict = 'ignore' | 'read-through' | KeyIsLockedError | WriteConflictError
+export type LockCheckResult = 'ignore' | 'read-through' | KeyIsLockedError | WriteConflictError
 
 /** Run-time check for arguments of type {@link IsolationLevel}. */
 export const isolationLevelCheck = is.keyOf<IsolationLevel>({ si: true, rc: true, 'rc-check-ts': true })
@@ -38,7 +38,7 @@ export const readViewCheck = is.having<ReadView>({
 })
 
 /** Decides what a read does about the lock on `key` (encoded). Follows `check_ts_conflict` in TiKV's `components/txn_types/src/lock.rs`. */
-export function judgeLock(key: Uint8Array, lock: Lock, view: ReadView): LockVerdict {
+export function checkLockConflict(key: Uint8Array, lock: Lock, view: ReadView): LockCheckResult {
   checkBytes('key', key)
   checkArgument('lock', lock, is.anyObject)
   checkArgument('view', view, is.anyObject)
@@ -53,15 +53,15 @@ export function judgeLock(key: Uint8Array, lock: Lock, view: ReadView): LockVerd
 }
 
 /**
- * Same as {@link judgeLock}, for the lock of a prewrite that is not applied yet. A read at `maxTimestamp` must not skip such a lock on the
+ * Same as {@link checkLockConflict}, for the lock of a prewrite that is not applied yet. A read at `maxTimestamp` must not skip such a lock on the
  * primary: a one-phase commit may already be visible on another replica (tikv#14716, tikv#18095).
  */
-export function judgeMemoryLock(key: Uint8Array, lock: Lock, view: ReadView): LockVerdict {
+export function checkMemoryLockConflict(key: Uint8Array, lock: Lock, view: ReadView): LockCheckResult {
   checkBytes('key', key)
   checkArgument('lock', lock, lockCheck)
   checkArgument('view', view, readViewCheck)
   const skipsPrimary = view.isolation === 'si' && view.readTs === maxTimestamp
-  return judgeLock(key, lock, skipsPrimary ? { ...view, readTs: maxTimestamp - 1n } : view)
+  return checkLockConflict(key, lock, skipsPrimary ? { ...view, readTs: maxTimestamp - 1n } : view)
 }
 
 function blocksSnapshot(key: Uint8Array, lock: Lock, readTs: Timestamp): boolean {

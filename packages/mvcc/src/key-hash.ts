@@ -24,6 +24,6 @@ export function hashKey(key: Uint8Array, length: number = key.length): number {
 
 function mix(hash: number, word: number): number {
   const scrambled = Math.imul(word, 0xcc9e2d51)
-  const turned = hash ^ Math.imul((scrambled << 15) | (scrambled >>> 17), 0x1b873593)
-  return Math.imul((turned << 13) | (turned >>> 19), 5) + 0xe6546b64
+  const mixed = hash ^ Math.imul((scrambled << 15) | (scrambled >>> 17), 0x1b873593)
+  return Math.imul((mixed << 13) | (mixed >>> 19), 5) + 0xe6546b64
 }

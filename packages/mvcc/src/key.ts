@@ -64,7 +64,7 @@ export function splitTs(versionedKey: Uint8Array): { readonly key: Uint8Array; r
   return { key: keyOf(versionedKey), timestamp: tsOf(versionedKey) }
 }
 
-/** True when `versionedKey` is a version of `key`. Compares from the end, where neighbouring keys differ. */
+/** True when `versionedKey` is a version of `key`. Compares from the end, where neighboring keys differ. */
 export function isVersionOf(versionedKey: Uint8Array, key: Uint8Array): boolean {
   checkBytes('versionedKey', versionedKey)
   checkBytes('key', key)

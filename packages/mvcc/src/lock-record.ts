@@ -1,11 +1,11 @@
-import { assert, checkArgument, checkBytes, is, type MemoryLock, type Timestamp } from '@stratakv/core'
+import { assert, checkArgument, checkBytes, is, type MemoryLock, type Timestamp, varintBytes } from '@stratakv/core'
 import { RecordReader } from './record-reader.ts'
-import { compactBytesLength, RecordWriter, varintBytes, varintNumberBytes } from './record-writer.ts'
+import { compactBytesLength, RecordWriter, varint64Bytes } from './record-writer.ts'
 
 /** A `pessimistic` lock reserves a key before its prewrite; readers ignore it. */
 export type LockKind = 'put' | 'delete' | 'lock' | 'pessimistic'
 
-/** Greatest length of a value that is stored in the lock, and later in the write record, instead of the default column family. */
+/** Maximum length of a value that is stored in the lock, and later in the write record, instead of the default column family. */
 export const maxShortValueBytes = 255
 
 /** A lock on one key. Every field is always present, so that all locks have one shape. */
@@ -14,7 +14,7 @@ export interface Lock {
   /** Raw key whose lock decides whether the transaction is committed. */
   readonly primary: Uint8Array
   readonly startTs: Timestamp
-  /** Time to live in milliseconds, counted from the physical part of `startTs`. */
+  /** TTL in milliseconds, counted from the physical part of `startTs`. */
   readonly ttlMs: number
   readonly shortValue: Uint8Array | undefined
   /** 0 in optimistic transactions. */
@@ -115,16 +115,16 @@ function kindOf(byte: number): LockKind | undefined {
 const taggedNumberBytes = 9
 
 function encodedLength(lock: Lock): number {
-  let length = 1 + compactBytesLength(lock.primary) + varintBytes(lock.startTs) + varintNumberBytes(lock.ttlMs)
+  let length = 1 + compactBytesLength(lock.primary) + varint64Bytes(lock.startTs) + varintBytes(lock.ttlMs)
   if (lock.shortValue !== undefined) length += 2 + lock.shortValue.length
   if (lock.forUpdateTs !== 0n) length += taggedNumberBytes
   if (lock.txnSize > 0) length += taggedNumberBytes
   if (lock.minCommitTs !== 0n) length += taggedNumberBytes
   if (lock.useAsyncCommit) {
-    length += 1 + varintNumberBytes(lock.secondaries.length)
+    length += 1 + varintBytes(lock.secondaries.length)
     for (const secondary of lock.secondaries) length += compactBytesLength(secondary)
   }
-  if (lock.rollbackTs.length > 0) length += 1 + varintNumberBytes(lock.rollbackTs.length) + 8 * lock.rollbackTs.length
+  if (lock.rollbackTs.length > 0) length += 1 + varintBytes(lock.rollbackTs.length) + 8 * lock.rollbackTs.length
   return length
 }
 

@@ -17,9 +17,9 @@ export interface LockScan {
   readonly start: Uint8Array
   /** Encoded key, exclusive; empty is unbounded. */
   readonly end: Uint8Array
-  /** Greatest start timestamp of a lock to return. */
+  /** Highest start timestamp of a lock to return. */
   readonly maxTs: Timestamp
-  /** Greatest number of locks to return. 0: no limit; then keep the range small, because the whole result is in memory. */
+  /** Maximum number of locks to return. 0: no limit; then keep the range small, because the whole result is in memory. */
   readonly limit: number
   /** Further condition that a lock must meet, such as its kind or its transaction. */
   readonly accepts?: (lock: Lock) => boolean
@@ -47,7 +47,7 @@ const lockScanCheck = is.having<LockScan>({
 const memoryLocksCheck = is.implementing('MemoryLocks', 'get', 'scan')
 
 /**
- * Finds locks, in key order: those on disk, and with `memoryLocks` also those that are in memory only. Locks in memory
+ * Finds locks, in key order: those on disk, and with `memoryLocks` also those that are in memory only. In-memory locks
  * are read as they are during the scan. So a lock that is prewritten meanwhile may be missing, as if it had been taken
  * after the scan.
  * @throws MvccCorruptionError, and errors from `memoryLocks`
@@ -91,15 +91,15 @@ export function* lockScanSteps(source: EngineReader, scan: LockScan, memoryLocks
   }
 }
 
-/** Number of locks in memory that are copied at a time. */
-const memoryPageCount = 256
+/** Number of in-memory locks that are copied at a time. */
+const memoryPageSize = 256
 
 function* locksInMemory(memoryLocks: MemoryLocks, { start, end }: LockScan): Generator<LockedKey, undefined> {
   let from = start
   for (;;) {
-    const page = memoryLocks.scan(from, end, memoryPageCount)
+    const page = memoryLocks.scan(from, end, memoryPageSize)
     for (const { key, lock } of page) yield { key, lock: lockFromMemory(lock) }
-    if (page.length < memoryPageCount) return
+    if (page.length < memoryPageSize) return
     // In bytewise order, the next possible key is the last one with a zero appended.
     from = concatBytes(page.at(-1)!.key, Uint8Array.of(0))
   }

@@ -5,7 +5,7 @@ import { createWrite, encodeWrite, type Write, writeKindOf } from './write-recor
 
 /**
  * A lock of a one-phase commit that is not written yet. It becomes a commit record if the whole request can
- * be committed at once, and an ordinary lock otherwise.
+ * be committed in one phase, and an ordinary lock otherwise.
  */
 interface DeferredLock {
   readonly key: Uint8Array

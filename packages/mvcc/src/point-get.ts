@@ -11,7 +11,7 @@ import {
   maxTimestamp,
 } from '@stratakv/core'
 import { MvccError, WriteConflictError } from './errors.ts'
-import { type IsolationLevel, judgeLock, type ReadView, readViewCheck } from './isolation.ts'
+import { checkLockConflict, type IsolationLevel, type ReadView, readViewCheck } from './isolation.ts'
 import { decodeKey, timestampBytes, versionsEnd } from './key.ts'
 import { decodeLock } from './lock-record.ts'
 import { runSteps, type Steps, settle, wait } from './steps.ts'
@@ -40,7 +40,7 @@ function* readLocked(
   view: ReadView,
 ): Steps<Uint8Array | undefined> {
   const lock = decodeLock(record)
-  const verdict = judgeLock(key, lock, view)
+  const verdict = checkLockConflict(key, lock, view)
   if (verdict === 'ignore') return yield* wait(readNewest(source, key, view))
   if (verdict !== 'read-through') throw verdict
   return lock.kind === 'delete' ? undefined : yield* wait(loadValue(source, key, lock))
@@ -54,16 +54,16 @@ function readNewest(source: EngineReader, key: Uint8Array, view: ReadView): Mayb
     expectedCount: 1,
     versionBytes: timestampBytes,
   })
-  let answer: MaybePromise<Uint8Array | undefined>
+  let result: MaybePromise<Uint8Array | undefined>
   try {
-    answer = runSteps(readWith(cursor, source, key, view))
+    result = runSteps(readWith(cursor, source, key, view))
   } catch (error) {
     cursor.close()
     throw error
   }
-  if (isPromise(answer)) return answer.finally(() => cursor.close())
+  if (isPromise(result)) return result.finally(() => cursor.close())
   cursor.close()
-  return answer
+  return result
 }
 
 /** Level `rc-check-ts` must also see versions newer than the read timestamp; the others start at it. */
@@ -135,7 +135,7 @@ function* batchSteps(source: EngineReader, keys: readonly Uint8Array[], view: Re
       const record = locks[index]
       try {
         const lock = record === undefined ? undefined : decodeLock(record)
-        const verdict = lock === undefined ? 'ignore' : judgeLock(key, lock, view)
+        const verdict = lock === undefined ? 'ignore' : checkLockConflict(key, lock, view)
         if (verdict === 'ignore') outcomes[index] = yield* readWith(cursor, source, key, view)
         else if (verdict !== 'read-through') outcomes[index] = verdict
         else if (lock?.kind === 'put') outcomes[index] = yield* wait(loadValue(source, key, lock))

@@ -61,7 +61,7 @@ export class RecordReader {
   }
 
   /**
-   * Reads a varint as a number. Values above 2^53 - 1 are returned as 2^53 - 1: for a time to live or a count, both
+   * Reads a varint as a number. Values above 2^53 - 1 are returned as 2^53 - 1: for a TTL or a count, both
    * mean "unlimited".
    */
   varintNumber(): number {

@@ -1,24 +1,17 @@
-import { assert } from '@stratakv/core'
+import { assert, putVarint, varintBytes } from '@stratakv/core'
 import { type Halves, split, writeUint64 } from './uint64.ts'
 
 /** Length of `value` as a varint. */
-export function varintBytes(value: bigint): number {
+export function varint64Bytes(value: bigint): number {
   const halves: Halves = { high: 0, low: 0 }
   split(value, halves)
   const bits = halves.high === 0 ? 32 - Math.clz32(halves.low) : 64 - Math.clz32(halves.high)
   return Math.max(1, Math.ceil(bits / 7))
 }
 
-/** Length of a safe integer as a varint. It must not be negative. */
-export function varintNumberBytes(value: number): number {
-  let length = 1
-  for (let rest = value; rest > 0x7f; rest = Math.floor(rest / 0x80)) length++
-  return length
-}
-
 /** Length of `value` as compact bytes: with its length in front. */
 export function compactBytesLength(value: Uint8Array): number {
-  return varintNumberBytes(value.length * 2) + value.length
+  return varintBytes(value.length * 2) + value.length
 }
 
 /** Up to this length a loop copies faster than TypedArray.prototype.set. */
@@ -65,13 +58,7 @@ export class RecordWriter {
 
   /** LEB128 of a safe integer that is not negative. */
   varintNumber(value: number): void {
-    assert(Number.isSafeInteger(value) && value >= 0, 'a varint is a non-negative integer')
-    let rest = value
-    while (rest > 0x7f) {
-      this.byte((rest % 0x80) | 0x80)
-      rest = Math.floor(rest / 0x80)
-    }
-    this.byte(rest)
+    this.length = putVarint(this.buffer, this.length, value)
   }
 
   /** Compact bytes: the length as zigzag varint, then the bytes. */

@@ -1,15 +1,15 @@
 import { type EngineIterator, type EngineReader, is, isPromise, type MaybePromise } from '@stratakv/core'
 import { KeyIsLockedError, type MvccError } from './errors.ts'
-import { isolationLevelCheck, judgeLock, type ReadView } from './isolation.ts'
+import { checkLockConflict, isolationLevelCheck, type ReadView } from './isolation.ts'
 import { decodeKey } from './key.ts'
 import { decodeLock } from './lock-record.ts'
 import { runSteps, type Steps, settle, wait } from './steps.ts'
 import { loadValue, type ValueHolder } from './value.ts'
 
 export interface ScanOptions extends ReadView {
-  /** Encoded key, inclusive; empty or absent is unbounded. */
+  /** Encoded key, inclusive; empty or omitted is unbounded. */
   readonly lowerBound?: Uint8Array
-  /** Encoded key, exclusive; empty or absent is unbounded. */
+  /** Encoded key, exclusive; empty or omitted is unbounded. */
   readonly upperBound?: Uint8Array
   /** `descending` starts below `upperBound`. */
   readonly order: 'ascending' | 'descending'
@@ -28,7 +28,7 @@ export type ScanEntry =
   | { readonly key: Uint8Array; readonly value?: never; readonly error: MvccError }
 
 export interface ScanLimits {
-  /** Greatest number of entries, locked keys included. */
+  /** Maximum number of entries, locked keys included. */
   readonly limit: number
 }
 
@@ -42,7 +42,7 @@ export abstract class Scanner {
   protected readonly source: EngineReader
   protected readonly options: ScanOptions
   protected readonly writes: EngineIterator
-  /** Absent at level `rc`, which ignores locks. */
+  /** Omitted at level `rc`, which ignores locks. */
   protected readonly locks: EngineIterator | undefined
   private state: 'new' | 'open' | 'closed' = 'new'
 
@@ -114,7 +114,7 @@ export abstract class Scanner {
     const lock = decodeLock(locks.value)
     const moved = this.nextLock()
     if (isPromise(moved)) yield* settle(moved)
-    const verdict = judgeLock(key, lock, this.options)
+    const verdict = checkLockConflict(key, lock, this.options)
     if (verdict === 'ignore') return hasVersions ? yield* this.readUnlocked(key) : undefined
     if (hasVersions) this.skip(key)
     if (verdict === 'read-through') {

@@ -4,7 +4,7 @@
  */
 const scratch = new DataView(new ArrayBuffer(8))
 
-/** A 64-bit value as two whole numbers in [0, 2^32). */
+/** A 64-bit value as two integers in [0, 2^32). */
 export interface Halves {
   high: number
   low: number

@@ -2,7 +2,7 @@ import { chain, type EngineReader, is, type MaybePromise, type Timestamp } from 
 import { DefaultNotFoundError } from './errors.ts'
 import { appendTs, decodeKey } from './key.ts'
 
-/** The fields of a write record or a lock that tell where its value is. */
+/** The fields of a write record or a lock that locate its value. */
 export interface ValueHolder {
   readonly startTs: Timestamp
   readonly shortValue: Uint8Array | undefined

@@ -1,7 +1,7 @@
 import { assert, checkArgument, checkBytes, is, type Timestamp } from '@stratakv/core'
 import { type LockKind, lockKindCheck, maxShortValueBytes } from './lock-record.ts'
 import { RecordReader } from './record-reader.ts'
-import { RecordWriter, varintBytes } from './record-writer.ts'
+import { RecordWriter, varint64Bytes } from './record-writer.ts'
 
 export type WriteKind = 'put' | 'delete' | 'lock' | 'rollback'
 
@@ -107,7 +107,7 @@ export function encodeWrite(write: Write): Uint8Array {
   const shortValue = write.shortValue
   const writer = new RecordWriter(
     1 +
-      varintBytes(write.startTs) +
+      varint64Bytes(write.startTs) +
       (shortValue === undefined ? 0 : 2 + shortValue.length) +
       (write.hasOverlappedRollback ? 1 : 0) +
       (write.gcFence === undefined ? 0 : 9),

@@ -46,10 +46,10 @@ describe('gc of a key', () => {
     const random = seededRandom(seed)
     const store = new PercolatorStore()
     for (let ts = 1n; ts < 60n; ts += BigInt(2 + (random.uint32() % 4))) {
-      const dice = random.uint32() % 6
-      if (dice === 0) await store.rollback(ts, 'a', random.uint32() % 2 === 0 ? 'protected' : 'collapsible')
-      else if (dice === 1) await store.deleteCommitted(ts, ts + 1n, 'a')
-      else await store.putCommitted(ts, ts + 1n, 'a', dice === 2 ? longValue(`${ts}`) : `${ts}`)
+      const choice = random.uint32() % 6
+      if (choice === 0) await store.rollback(ts, 'a', random.uint32() % 2 === 0 ? 'protected' : 'collapsible')
+      else if (choice === 1) await store.deleteCommitted(ts, ts + 1n, 'a')
+      else await store.putCommitted(ts, ts + 1n, 'a', choice === 2 ? longValue(`${ts}`) : `${ts}`)
     }
     const reads = () => Array.from({ length: 62 }, (_, ts) => text(readAt(store, BigInt(ts))))
     for (const safePoint of [10n, 35n, 60n]) {

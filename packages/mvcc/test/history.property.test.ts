@@ -18,15 +18,15 @@ describe('histories of many clients', () => {
     const reads: { readTs: Timestamp; seen: Map<string, string | undefined> }[] = []
     let safePoint = 0n
     for (let round = 0; round < 400; round++) {
-      const dice = random.uint32() % 20
-      if (dice < 4 && running.length < 5) running.push(new SimulatedTxn(world, random))
-      else if (dice < 14 && running.length > 0) await running[random.uint32() % running.length]!.step()
-      else if (dice < 18) {
+      const choice = random.uint32() % 20
+      if (choice < 4 && running.length < 5) running.push(new SimulatedTxn(world, random))
+      else if (choice < 14 && running.length > 0) await running[random.uint32() % running.length]!.step()
+      else if (choice < 18) {
         const back = BigInt(random.uint32() % 4) << 18n
         const readTs = world.now() - back > safePoint ? world.now() - back : world.tso()
         reads.push({ readTs, seen: await readAll(world, readTs, random) })
         if (random.uint32() % 2 === 0) await deliverAgain(world, random, safePoint)
-      } else if (dice === 18 && running.length > 0) {
+      } else if (choice === 18 && running.length > 0) {
         // This client crashes. Its locks stay.
         running.splice(random.uint32() % running.length, 1)
       } else safePoint = await collectGarbage(world, running, safePoint)

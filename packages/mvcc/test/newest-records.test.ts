@@ -12,13 +12,13 @@ describe('newest records', () => {
     const records = new NewestRecords({ timestampBytes: 8, maxBytes: KiB(256) })
     const used = keyFor(0)
     const slotOfUsed = records.slotOf(used)
-    records.learn(slotOfUsed, used, valueFor(0))
+    records.insert(slotOfUsed, used, valueFor(0))
     let knownCount = 0
     const count = 5000
     for (let number = 1; number <= count; number++) {
       const slot = records.slotOf(keyFor(number))
       // Three keys with the same two slots would evict each other.
-      if ((slot ^ slotOfUsed) > 1) records.learn(slot, keyFor(number), valueFor(number))
+      if ((slot ^ slotOfUsed) > 1) records.insert(slot, keyFor(number), valueFor(number))
       expect(records.find(slotOfUsed, used)).not.toBe('unknown')
     }
     expect(records.find(slotOfUsed, used)).toEqual({ key: used, value: valueFor(0) })
@@ -35,8 +35,8 @@ describe('newest records', () => {
   it('are not served to snapshots older than the last range delete, even if an earlier write fails during it', () => {
     const records = new NewestRecords({ timestampBytes: 0, maxBytes: KiB(256) })
     const [failed, rangeDelete] = [1, 2]
-    records.forgetAll(rangeDelete)
-    records.forgetAll(failed)
+    records.invalidateAll(rangeDelete)
+    records.invalidateAll(failed)
     expect(records.isUnchangedSince(failed, 0)).toBe(false)
     expect(records.isUnchangedSince(rangeDelete, 0)).toBe(true)
   })
@@ -57,7 +57,7 @@ describe('newest records', () => {
   })
 
   it('cache a put on write only if no newer record can exist', () => {
-    const records = new NewestRecords({ timestampBytes: 8, maxBytes: KiB(256), learnsWrites: true })
+    const records = new NewestRecords({ timestampBytes: 8, maxBytes: KiB(256), cachesWrites: true })
     const key = encodeKey(Uint8Array.of(1))
     const known = (timestamp: bigint) => {
       const versioned = appendTs(key, timestamp)
@@ -68,7 +68,7 @@ describe('newest records', () => {
     const start = 1n << 58n
     // `cacheWritesAbove` has not been called yet.
     expect(known(start + 1024n)).toBe('unknown')
-    records.learnWritesAbove(start)
+    records.cacheWritesAbove(start)
     expect(known(start - 1024n)).toBe('unknown')
     expect(known(start)).toBe('unknown')
     // The put before the call above is newer.
@@ -81,12 +81,12 @@ describe('newest records', () => {
     const records = new NewestRecords({ timestampBytes: 0, maxBytes: KiB(256) })
     const key = encodeKey(Uint8Array.of(1))
     const slot = records.slotOf(key)
-    records.learn(slot, key, undefined)
+    records.insert(slot, key, undefined)
     records.change({ type: 'put', cf: 'lock', key, value: valueFor(1) }, 1)
     expect(records.find(slot, key)).toEqual({ key, value: valueFor(1) })
     records.change({ type: 'put', cf: 'lock', key, value: new Uint8Array(KiB(5)) }, 2)
     expect(records.find(slot, key)).toBe('unknown')
-    records.learn(slot, key, undefined)
+    records.insert(slot, key, undefined)
     expect(records.find(slot, key)).toBe('none')
   })
 })

@@ -27,7 +27,7 @@ function lock(
     lockTtlMs: 3000,
     forUpdateTs: startTs,
     minCommitTs: 0n,
-    question: 'nothing',
+    returns: 'nothing',
     ...properties,
   }
   return store.act(startTs, function* (reader, txn) {
@@ -60,7 +60,7 @@ describe('a pessimistic lock', () => {
     await store.placeLock('a', { startTs: 3n, kind: 'pessimistic', forUpdateTs: 3n })
     await store.placeLock('b', { startTs: 9n, ttlMs: 70 })
     await expect(lock(store, 5n, 'a')).rejects.toBeInstanceOf(KeyIsLockedError)
-    // Prewrites report a time to live of 0. Here the client needs the real one, to know whether waiting makes sense.
+    // Prewrites report a TTL of 0. Here the client needs the real one, to know whether waiting makes sense.
     await expect(lock(store, 5n, 'b')).rejects.toMatchObject({ lockInfo: { startTs: 9n, ttlMs: 70 } })
   })
 
@@ -88,7 +88,7 @@ describe('a pessimistic lock', () => {
     }
   })
 
-  it('is refused after the transaction was rolled back on the key', async () => {
+  it('is rejected after the transaction was rolled back on the key', async () => {
     const store = new PercolatorStore()
     await store.placeWrite('a', 5n, createRollback(5n, true))
     await store.placeWrite('b', 5n, { ...createWrite('put', 2n), hasOverlappedRollback: true })
@@ -136,8 +136,8 @@ describe('a pessimistic lock', () => {
       const exists = value !== undefined
       store.maxTs = 0n
       // The second request finds the transaction's own lock.
-      expect(await lock(store, 5n, name, { question: 'value' })).toMatchObject({ exists, value })
-      expect(await lock(store, 5n, name, { question: 'existence' })).toMatchObject({ exists, value: undefined })
+      expect(await lock(store, 5n, name, { returns: 'value' })).toMatchObject({ exists, value })
+      expect(await lock(store, 5n, name, { returns: 'existence' })).toMatchObject({ exists, value: undefined })
       expect(store.maxTs).toBe(5n)
       expect(await lock(store, 5n, name)).toMatchObject({ exists: false, value: undefined })
     }

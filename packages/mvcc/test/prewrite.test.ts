@@ -105,7 +105,7 @@ describe('an optimistic prewrite', () => {
     expect(await store.put(7n, 'a', 'x', unchecked)).toBe(0n)
   })
 
-  it('refuses a pessimistic lock of its own', async () => {
+  it('rejects a pessimistic lock of its own', async () => {
     const store = new PercolatorStore()
     await store.placeLock('a', { startTs: 5n, kind: 'pessimistic', forUpdateTs: 5n })
     await expect(store.put(5n, 'a')).rejects.toBeInstanceOf(LockTypeNotMatchError)
@@ -346,7 +346,7 @@ describe('a calculated commit timestamp', () => {
           { name: 'b', kind: 'delete' as const, isPessimisticLock: true },
         ]
         for (const mutation of mutations) {
-          const answer = yield* prewriteKey(
+          const result = yield* prewriteKey(
             reader,
             txn,
             prewriteProperties(5n, properties),
@@ -354,7 +354,7 @@ describe('a calculated commit timestamp', () => {
             keyMutation(mutation),
             [],
           )
-          expect(answer).toBe(7n)
+          expect(result).toBe(7n)
         }
         expect(txn.isEmpty).toBe(true)
         if (ending === 'commit') txn.commitDeferred(7n)

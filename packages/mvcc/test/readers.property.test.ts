@@ -20,7 +20,7 @@ import {
   withOverlappedRollback,
 } from '../src/index.ts'
 import { type NaiveKey, naiveRead } from './support/naive-reader.ts'
-import { bytes, key, late, text } from './support/percolator-store.ts'
+import { asyncEngine, bytes, key, text } from './support/percolator-store.ts'
 
 const seeds = Array.from({ length: 40 }, (_, index) => 1000 + index)
 
@@ -38,7 +38,7 @@ describe.each(seeds)('readers compared with the reference implementation, seed %
           named(() => pointGet(source, key(each.name), view)),
           describeRead(each.name, view),
         ).toBe(expected)
-        expect(await namedLater(() => pointGet(late(source), key(each.name), view))).toBe(expected)
+        expect(await errorNameAsync(() => pointGet(asyncEngine(source), key(each.name), view))).toBe(expected)
       }
     }
   })
@@ -46,17 +46,17 @@ describe.each(seeds)('readers compared with the reference implementation, seed %
   it('read many keys at once, duplicates and unknown ones too', async () => {
     const source = await stored(data)
     for (const view of views) {
-      const asked = Array.from({ length: 20 }, () =>
+      const requested = Array.from({ length: 20 }, () =>
         random.uint32() % 5 === 0 ? `missing${random.uint32() % 9}` : data[random.uint32() % data.length]!.name,
       )
-      const expected = asked.map((name) => {
+      const expected = requested.map((name) => {
         const known = data.find((each) => each.name === name)
         return known && naiveRead(known, view)
       })
-      for (const reader of [source, late(source)]) {
-        const outcomes = await batchGet(reader, asked.map(key), view)
+      for (const reader of [source, asyncEngine(source)]) {
+        const outcomes = await batchGet(reader, requested.map(key), view)
         const got = outcomes.map((outcome) => (outcome instanceof MvccError ? outcome.variant : text(outcome)))
-        expect(got, describeRead(asked.join(), view)).toEqual(expected)
+        expect(got, describeRead(requested.join(), view)).toEqual(expected)
       }
     }
   })
@@ -70,7 +70,7 @@ describe.each(seeds)('readers compared with the reference implementation, seed %
         const inRange = data.filter(({ name }) => name >= from && (upper === '' || name < upper))
         const expected = naiveScan(order === 'ascending' ? inRange : inRange.toReversed(), view)
         const limit = 1 + (random.uint32() % 12)
-        for (const reader of [source, late(source)]) {
+        for (const reader of [source, asyncEngine(source)]) {
           const options = {
             ...view,
             order,
@@ -89,7 +89,7 @@ describe.each(seeds)('readers compared with the reference implementation, seed %
     const all = data.filter(({ lock }) => lock !== undefined)
     const maxTs = 20n
     const matching = all.filter(({ lock }) => lock!.startTs <= maxTs).map(({ name }) => name)
-    const page = await scanLocks(late(source), { start: bytes(''), end: bytes(''), maxTs, limit: 0 })
+    const page = await scanLocks(asyncEngine(source), { start: bytes(''), end: bytes(''), maxTs, limit: 0 })
     expect(page.locks.map(({ lock }) => lock)).toEqual(
       all.filter(({ name }) => matching.includes(name)).map(({ lock }) => lock),
     )
@@ -133,11 +133,11 @@ function randomData(random: SeededRandom): NaiveKey[] {
 }
 
 function randomWrite(random: SeededRandom, commitTs: bigint, name: string, values: Map<bigint, string>): Write {
-  const dice = random.uint32() % 10
-  if (dice < 3) return createRollback(commitTs, random.uint32() % 2 === 0)
+  const choice = random.uint32() % 10
+  if (choice < 3) return createRollback(commitTs, random.uint32() % 2 === 0)
   const startTs = commitTs - 1n
-  if (dice === 3) return createWrite('lock', startTs)
-  if (dice === 4) return createWrite('delete', startTs)
+  if (choice === 3) return createWrite('lock', startTs)
+  if (choice === 4) return createWrite('delete', startTs)
   const isShort = random.uint32() % 2 === 0
   if (!isShort && random.uint32() % 10 !== 0) values.set(startTs, `long ${name} ${startTs}`)
   const write = createWrite('put', startTs, isShort ? bytes(`${name}@${startTs}`) : undefined)
@@ -177,10 +177,10 @@ function randomBound(random: SeededRandom): string {
 function naiveScan(data: readonly NaiveKey[], view: ReadView): string[] {
   const lines: string[] = []
   for (const each of data) {
-    const answer = naiveRead(each, view)
-    if (answer === undefined) continue
-    if (answer === 'WriteConflict' || answer === 'DefaultNotFound') return [`thrown ${answer}`]
-    lines.push(answer === 'KeyIsLocked' ? `${each.name}!${answer}` : `${each.name}=${answer}`)
+    const result = naiveRead(each, view)
+    if (result === undefined) continue
+    if (result === 'WriteConflict' || result === 'DefaultNotFound') return [`thrown ${result}`]
+    lines.push(result === 'KeyIsLocked' ? `${each.name}!${result}` : `${each.name}=${result}`)
   }
   return lines
 }
@@ -221,7 +221,7 @@ function named(read: () => unknown): string | undefined {
   }
 }
 
-async function namedLater(read: () => unknown): Promise<string | undefined> {
+async function errorNameAsync(read: () => unknown): Promise<string | undefined> {
   try {
     return text((await read()) as Uint8Array | undefined)
   } catch (error) {

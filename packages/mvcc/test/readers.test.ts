@@ -17,7 +17,7 @@ import {
   scanLocks,
   WriteConflictError,
 } from '../src/index.ts'
-import { bytes, key, late, longValue, PercolatorStore, text } from './support/percolator-store.ts'
+import { asyncEngine, bytes, key, longValue, PercolatorStore, text } from './support/percolator-store.ts'
 
 const at = (readTs: bigint): ReadView => ({ readTs, isolation: 'si' })
 
@@ -65,9 +65,9 @@ describe('a point get', () => {
     await store.putCommitted(5n, 7n, 'b')
     const source = counting(store.engine)
     await failure(() => pointGet(source, key('a'), at(9n)))
-    await failure(() => pointGet(late(source), key('a'), at(9n)))
-    await pointGet(late(source), key('b'), at(9n))
-    await batchGet(late(source), [key('a'), key('b')], at(9n))
+    await failure(() => pointGet(asyncEngine(source), key('a'), at(9n)))
+    await pointGet(asyncEngine(source), key('b'), at(9n))
+    await batchGet(asyncEngine(source), [key('a'), key('b')], at(9n))
     expect(source.openCount()).toBe(0)
   })
 })
@@ -137,7 +137,7 @@ describe('MvccReader', () => {
     await store.placeWrite('a', 12n, createWrite('lock', 10n))
     await store.placeWrite('a', 20n, createWrite('delete', 15n))
     await store.placeWrite('a', 30n, { ...createWrite('put', 25n), hasOverlappedRollback: true, gcFence: 0n })
-    for (const source of [store.engine, late(store.engine)]) {
+    for (const source of [store.engine, asyncEngine(store.engine)]) {
       const reader = new MvccReader(source)
       const find = (startTs: bigint) => Promise.resolve(reader.commitRecord(key('a'), startTs))
       expect(await find(5n)).toMatchObject({ type: 'record', commitTs: 5n, write: { kind: 'rollback' } })
@@ -166,7 +166,7 @@ describe('MvccReader', () => {
   it('reports whether a range has any writes', async () => {
     const store = new PercolatorStore()
     await store.placeWrite('b', 5n, createRollback(5n, false))
-    for (const source of [store.engine, late(store.engine)]) {
+    for (const source of [store.engine, asyncEngine(store.engine)]) {
       const reader = new MvccReader(source)
       expect(await reader.hasWrites(key('a'), key('b'))).toBe(false)
       expect(await reader.hasWrites(key('a'), key('c'))).toBe(true)
@@ -210,14 +210,14 @@ describe('a scan for locks on disk and in memory', () => {
   it('merges both in key order, within range and limit', async () => {
     const store = new PercolatorStore()
     const locks = plainMemoryLocks()
-    // More than one page of locks in memory, with those on disk before, between and after them.
+    // More than one page of in-memory locks, with those on disk before, between and after them.
     const names = Array.from({ length: 600 }, (_, index) => String(index).padStart(3, '0'))
     for (const [index, name] of names.entries()) {
       if (index % 100 === 0 || index > 595) await store.placeLock(name, { startTs: BigInt(index) })
       else locks.acquire([inMemory(name, BigInt(index))])
     }
     const found = async (options: Partial<typeof scan>) => {
-      const page = await scanLocks(late(store.engine), { ...scan, ...options }, locks)
+      const page = await scanLocks(asyncEngine(store.engine), { ...scan, ...options }, locks)
       for (const { key: found, lock } of page.locks) expect(found).toEqual(key(names[Number(lock.startTs)]!))
       return [page.locks.map(({ lock }) => Number(lock.startTs)), page.hasMore] as const
     }
@@ -249,7 +249,7 @@ describe('the history of a key', () => {
     await store.deleteCommitted(10n, 11n, 'a')
     await store.put(12n, 'a')
     await store.putCommitted(5n, 7n, 'ab', longValue('other'))
-    const history = await keyHistory(late(store.engine), key('a'))
+    const history = await keyHistory(asyncEngine(store.engine), key('a'))
     expect(history.lock?.startTs).toBe(12n)
     expect(history.writes.map(({ commitTs, write }) => [commitTs, write.kind])).toEqual([
       [11n, 'delete'],
@@ -268,7 +268,7 @@ describe('the history of a key', () => {
     await store.putCommitted(8n, 9n, 'a')
     await store.putCommitted(5n, 7n, 'c')
     expect(await findKeyByStartTs(store.engine, 5n)).toEqual(key('b'))
-    expect(await findKeyByStartTs(late(store.engine), 6n)).toBeUndefined()
+    expect(await findKeyByStartTs(asyncEngine(store.engine), 6n)).toBeUndefined()
   })
 })
 

@@ -1,5 +1,4 @@
 import {
-  below,
   type EngineIterator,
   type EngineSnapshot,
   emptyBytes,
@@ -8,6 +7,7 @@ import {
   type KvEngine,
   keyInRange,
   noTelemetry,
+  randomBelow,
   type SeededRandom,
   toHex,
 } from '@stratakv/core'
@@ -25,15 +25,21 @@ const maxTimestamp = 12
 const maxSnapshotCount = 5
 const operationCount = 400
 
-const pick = <T>(random: SeededRandom, choices: readonly T[]): T => choices[below(random, choices.length)]!
-const versionOf = (random: SeededRandom, key: Uint8Array) => appendTs(key, BigInt(below(random, maxTimestamp + 1)))
+const pick = <T>(random: SeededRandom, choices: readonly T[]): T => choices[randomBelow(random, choices.length)]!
+const versionOf = (random: SeededRandom, key: Uint8Array) =>
+  appendTs(key, BigInt(randomBelow(random, maxTimestamp + 1)))
 
 function randomChange(random: SeededRandom): KeyChange {
   const key = pick(random, keys)
   const cf = pick(random, ['write', 'write', 'lock', 'default'] as const)
   const changed = cf === 'write' || (cf === 'default' && isRaw(key)) ? versionOf(random, key) : key
-  if (below(random, 3) === 0) return { type: 'delete', cf, key: changed }
-  return { type: 'put', cf, key: changed, value: new Uint8Array(below(random, 400)).fill(below(random, 256)) }
+  if (randomBelow(random, 3) === 0) return { type: 'delete', cf, key: changed }
+  return {
+    type: 'put',
+    cf,
+    key: changed,
+    value: new Uint8Array(randomBelow(random, 400)).fill(randomBelow(random, 256)),
+  }
 }
 
 /** The record at the cursor, if it is a version of `key`. That is all that the caller of a cursor with `versionBytes` may look at. */
@@ -45,7 +51,7 @@ function versionAt(cursor: EngineIterator, key: Uint8Array): string {
 /** Seeks and steps with both cursors, which must show the same versions. */
 async function compareCursors(random: SeededRandom, cached: EngineSnapshot, plain: EngineSnapshot): Promise<void> {
   const key = pick(random, keys)
-  const cf = isRaw(key) && below(random, 2) === 0 ? 'default' : 'write'
+  const cf = isRaw(key) && randomBelow(random, 2) === 0 ? 'default' : 'write'
   const bounds: IterateOptions = pick(random, [
     {},
     { lowerBound: key, upperBound: versionsEnd(key) },
@@ -56,13 +62,13 @@ async function compareCursors(random: SeededRandom, cached: EngineSnapshot, plai
     cached.iterate(cf, { ...bounds, expectedCount: 1, versionBytes: timestampBytes }),
     plain.iterate(cf, bounds),
   ]
-  for (let seeks = 1 + below(random, 3); seeks > 0; seeks--) {
+  for (let seeks = 1 + randomBelow(random, 3); seeks > 0; seeks--) {
     const sought = pick(random, [key, pick(random, keys)])
     const target = versionOf(random, sought)
     await left.seek(target)
     await right.seek(target)
     expect(versionAt(left, sought)).toBe(versionAt(right, sought))
-    for (let steps = below(random, 4); steps > 0 && versionAt(right, sought) !== 'none'; steps--) {
+    for (let steps = randomBelow(random, 4); steps > 0 && versionAt(right, sought) !== 'none'; steps--) {
       const step = pick(random, ['next', 'next', 'prev'] as const)
       await left[step]()
       await right[step]()
@@ -93,7 +99,7 @@ async function newestVersions(cursor: EngineIterator, isDescending: boolean, max
 
 /** Scans raw keys both ways with both cursors, which must show the same newest versions. */
 async function compareScans(random: SeededRandom, cached: EngineSnapshot, plain: EngineSnapshot): Promise<void> {
-  const [low, high] = [below(random, 6), 1 + below(random, 6)]
+  const [low, high] = [randomBelow(random, 6), 1 + randomBelow(random, 6)]
   const bounds = { lowerBound: keys[low]!, upperBound: keys[Math.max(low + 1, high)]! }
   const left = cached.iterate('default', {
     ...bounds,
@@ -102,8 +108,8 @@ async function compareScans(random: SeededRandom, cached: EngineSnapshot, plain:
     newestVersionBytes: timestampBytes,
   })
   const right = plain.iterate('default', bounds)
-  for (const isDescending of [below(random, 2) === 0, below(random, 2) === 0]) {
-    const maxCount = 1 + below(random, 6)
+  for (const isDescending of [randomBelow(random, 2) === 0, randomBelow(random, 2) === 0]) {
+    const maxCount = 1 + randomBelow(random, 6)
     const shown = await newestVersions(left, isDescending, maxCount)
     expect(shown).toEqual(await newestVersions(right, isDescending, maxCount))
   }
@@ -120,8 +126,8 @@ async function compareValues(random: SeededRandom, cached: EngineSnapshot, plain
 }
 
 function startWrite(random: SeededRandom, engine: KvEngine): Promise<void> {
-  if (below(random, 20) > 0) {
-    const batch = Array.from({ length: 1 + below(random, 3) }, () => randomChange(random))
+  if (randomBelow(random, 20) > 0) {
+    const batch = Array.from({ length: 1 + randomBelow(random, 3) }, () => randomChange(random))
     return engine.write(batch, { sync: false })
   }
   const [start, end] = [pick(random, [emptyBytes, ...keys]), pick(random, [emptyBytes, ...keys])]
@@ -132,10 +138,10 @@ async function runHistory(random: SeededRandom, failurePercent: number): Promise
   const engine = new SlowEngine(random, { failurePercent })
   const cache = openRecordCache(
     { engine, telemetry: noTelemetry() },
-    { maxBytes: below(random, 2) === 0 ? 1 : 1_000_000, rawVersions },
+    { maxBytes: randomBelow(random, 2) === 0 ? 1 : 1_000_000, rawVersions },
   )
   // The engine is empty, so any timestamp is greater than those that it has.
-  if (below(random, 2) === 0) cache.learnRawWritesAbove(0n)
+  if (randomBelow(random, 2) === 0) cache.cacheRawWritesAbove(0n)
   const snapshots: { readonly cached: EngineSnapshot; readonly plain: EngineSnapshot }[] = []
   /** Writes and reads that stay in flight while later operations run. */
   const running: Promise<void>[] = []
@@ -143,14 +149,14 @@ async function runHistory(random: SeededRandom, failurePercent: number): Promise
     if (!(error instanceof InjectedFailure)) throw error
   }
   for (let operation = 0; operation < operationCount; operation++) {
-    const die = below(random, 10)
+    const die = randomBelow(random, 10)
     if (die < 3) {
       const written = startWrite(random, cache).catch(ignoreInjected)
-      if (below(random, 2) === 0) await written
+      if (randomBelow(random, 2) === 0) await written
       else running.push(written)
     } else if (die < 5) {
       if (snapshots.length === maxSnapshotCount) {
-        const [old] = snapshots.splice(below(random, maxSnapshotCount), 1)
+        const [old] = snapshots.splice(randomBelow(random, maxSnapshotCount), 1)
         await Promise.all(running.splice(0))
         old!.cached.release()
       }
@@ -160,7 +166,7 @@ async function runHistory(random: SeededRandom, failurePercent: number): Promise
       const { cached, plain } = pick(random, [...snapshots, snapshots.at(-1)!, snapshots.at(-1)!])
       const compare = die < 7 ? compareCursors : die < 9 ? compareScans : compareValues
       const compared = compare(random, cached, plain)
-      if (below(random, 2) === 0) await compared
+      if (randomBelow(random, 2) === 0) await compared
       else running.push(compared)
     }
   }

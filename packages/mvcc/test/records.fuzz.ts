@@ -1,6 +1,6 @@
 import { deepStrictEqual } from 'node:assert/strict'
 import type { Random } from '@stratakv/core'
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import type { FuzzTarget } from '@stratakv/testkit'
 import { MemcomparableError } from '@stratakv/wasm'
 import { MvccCorruptionError } from '../src/corruption-error.ts'
@@ -16,12 +16,12 @@ import {
 } from '../src/write-record.ts'
 
 const some = (random: Random, maxLength: number) =>
-  Uint8Array.from({ length: below(random, maxLength) }, () => below(random, 256))
+  Uint8Array.from({ length: randomBelow(random, maxLength) }, () => randomBelow(random, 256))
 const timestamp = (random: Random) => (BigInt(random.uint32()) << 32n) | BigInt(random.uint32())
 
 export const lockTarget: FuzzTarget<Lock> = {
   name: 'mvcc/lock',
-  refusals: [MvccCorruptionError],
+  expectedErrors: [MvccCorruptionError],
   seeds: (random) =>
     (['put', 'delete', 'lock', 'pessimistic'] as const).flatMap((kind) => [
       encodeLock(createLock({ kind, primary: some(random, 20), startTs: timestamp(random), ttlMs: 3000 })),
@@ -47,7 +47,7 @@ export const lockTarget: FuzzTarget<Lock> = {
 
 export const writeTarget: FuzzTarget<Write> = {
   name: 'mvcc/write',
-  refusals: [MvccCorruptionError],
+  expectedErrors: [MvccCorruptionError],
   seeds: (random) => [
     ...(['put', 'delete', 'lock', 'rollback'] as const).map((kind) =>
       encodeWrite(createWrite(kind, timestamp(random), some(random, 255))),
@@ -62,7 +62,7 @@ export const writeTarget: FuzzTarget<Write> = {
 export const keyTarget: FuzzTarget<{ readonly key: Uint8Array; readonly timestamp: bigint; readonly raw: Uint8Array }> =
   {
     name: 'mvcc/versioned-key',
-    refusals: [MvccCorruptionError, MemcomparableError],
+    expectedErrors: [MvccCorruptionError, MemcomparableError],
     seeds: (random) =>
       [0, 3, 8, 9, 40].map((length) => appendTs(encodeKey(some(random, length + 1)), timestamp(random))),
     decode(input) {

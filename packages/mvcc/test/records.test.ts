@@ -241,8 +241,8 @@ function fuzz(
   }
 }
 
-function attempt(decode: (record: Uint8Array) => unknown, record: Uint8Array, neighbour: number): unknown {
-  const surrounded = new Uint8Array(record.length + 32).fill(neighbour)
+function attempt(decode: (record: Uint8Array) => unknown, record: Uint8Array, neighbor: number): unknown {
+  const surrounded = new Uint8Array(record.length + 32).fill(neighbor)
   surrounded.set(record, 16)
   try {
     return decode(surrounded.subarray(16, 16 + record.length))

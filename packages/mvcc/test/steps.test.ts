@@ -14,9 +14,9 @@ describe('steps', () => {
   })
 
   it('return a promise once they wait', async () => {
-    const answer = runSteps(sum(1, Promise.resolve(2), 3, Promise.resolve(4)))
-    expect(isPromise(answer)).toBe(true)
-    expect(await answer).toBe(10)
+    const result = runSteps(sum(1, Promise.resolve(2), 3, Promise.resolve(4)))
+    expect(isPromise(result)).toBe(true)
+    expect(await result).toBe(10)
   })
 
   it('throw synchronously before the first wait, and reject after it', async () => {

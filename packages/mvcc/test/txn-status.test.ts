@@ -1,13 +1,13 @@
 import { maxTimestamp } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import {
+  type CheckTxnStatusOptions,
   checkSecondaryLock,
   checkTxnStatus,
   createRollback,
   createWrite,
   heartbeat,
   TxnNotFoundError,
-  type TxnStatusQuestion,
 } from '../src/index.ts'
 import { bytes, key, PercolatorStore } from './support/percolator-store.ts'
 
@@ -15,7 +15,7 @@ import { bytes, key, PercolatorStore } from './support/percolator-store.ts'
 const at = (ms: number) => BigInt(ms) << 18n
 const startTs = at(100)
 
-function ask(store: PercolatorStore, question: Partial<TxnStatusQuestion> = {}) {
+function checkStatus(store: PercolatorStore, options: Partial<CheckTxnStatusOptions> = {}) {
   return store.act(startTs, (reader, txn) =>
     checkTxnStatus(reader, txn, key('p'), {
       callerStartTs: 0n,
@@ -23,7 +23,7 @@ function ask(store: PercolatorStore, question: Partial<TxnStatusQuestion> = {}) 
       rollbackIfNotExist: false,
       forceSyncCommit: false,
       resolvingPessimisticLock: false,
-      ...question,
+      ...options,
     }),
   )
 }
@@ -38,7 +38,7 @@ describe('the status of a live transaction', () => {
   it('with async commit is left to its secondaries, expired or not', async () => {
     const store = await lockedStore({ useAsyncCommit: true, minCommitTs: at(100) + 1n })
     const before = store.lock('p')
-    expect(await ask(store, { currentTs: at(500), callerStartTs: at(400) })).toMatchObject({
+    expect(await checkStatus(store, { currentTs: at(500), callerStartTs: at(400) })).toMatchObject({
       type: 'uncommitted',
       minCommitTs: 'unchanged',
       lock: { useAsyncCommit: true, ttlMs: 10 },
@@ -48,13 +48,16 @@ describe('the status of a live transaction', () => {
 
   it('with forceSyncCommit is checked like any other', async () => {
     const store = await lockedStore({ useAsyncCommit: true })
-    expect(await ask(store, { currentTs: at(500), forceSyncCommit: true })).toEqual({ type: 'expired' })
+    expect(await checkStatus(store, { currentTs: at(500), forceSyncCommit: true })).toEqual({ type: 'expired' })
   })
 
   it('in its last millisecond', async () => {
     const store = await lockedStore()
-    expect(await ask(store, { currentTs: at(110) })).toMatchObject({ type: 'uncommitted', minCommitTs: 'unchanged' })
-    expect(await ask(store, { currentTs: at(111) })).toEqual({ type: 'expired' })
+    expect(await checkStatus(store, { currentTs: at(110) })).toMatchObject({
+      type: 'uncommitted',
+      minCommitTs: 'unchanged',
+    })
+    expect(await checkStatus(store, { currentTs: at(111) })).toEqual({ type: 'expired' })
   })
 
   it.each([
@@ -68,7 +71,7 @@ describe('the status of a live transaction', () => {
     ['no caller', at(104), 0n, at(107), at(104), 'unchanged'],
   ] as const)('pushes for %s', async (_name, minCommitTs, callerStartTs, currentTs, after, outcome) => {
     const store = await lockedStore({ minCommitTs })
-    const status = await ask(store, { callerStartTs, currentTs })
+    const status = await checkStatus(store, { callerStartTs, currentTs })
     expect(status).toMatchObject({ type: 'uncommitted', minCommitTs: outcome, lock: { minCommitTs: after, startTs } })
     expect(store.lock('p')?.minCommitTs).toBe(after)
   })
@@ -77,20 +80,20 @@ describe('the status of a live transaction', () => {
 describe('the status of an expired transaction', () => {
   it('is a rollback', async () => {
     const store = await lockedStore()
-    expect(await ask(store, { currentTs: at(200) })).toEqual({ type: 'expired' })
+    expect(await checkStatus(store, { currentTs: at(200) })).toEqual({ type: 'expired' })
     expect(store.lock('p')).toBeUndefined()
     expect(await store.history('p')).toEqual([`R@${startTs}<${startTs} protected`])
   })
 
   it('is protected for a pessimistic one', async () => {
     const store = await lockedStore({ forUpdateTs: startTs })
-    await ask(store, { currentTs: at(200), resolvingPessimisticLock: true })
+    await checkStatus(store, { currentTs: at(200), resolvingPessimisticLock: true })
     expect(await store.history('p')).toEqual([`R@${startTs}<${startTs} protected`])
   })
 
   it('only unlocks a pessimistic lock when resolving a pessimistic lock', async () => {
     const store = await lockedStore({ kind: 'pessimistic', forUpdateTs: startTs, shortValue: undefined })
-    expect(await ask(store, { currentTs: at(200), resolvingPessimisticLock: true })).toEqual({
+    expect(await checkStatus(store, { currentTs: at(200), resolvingPessimisticLock: true })).toEqual({
       type: 'pessimistic-rolled-back',
     })
     expect(store.lock('p')).toBeUndefined()
@@ -99,7 +102,7 @@ describe('the status of an expired transaction', () => {
 
   it('is a rollback of a pessimistic lock in all other cases', async () => {
     const store = await lockedStore({ kind: 'pessimistic', forUpdateTs: startTs, shortValue: undefined })
-    expect(await ask(store, { currentTs: at(200) })).toEqual({ type: 'expired' })
+    expect(await checkStatus(store, { currentTs: at(200) })).toEqual({ type: 'expired' })
     expect(await store.history('p')).toEqual([`R@${startTs}<${startTs} protected`])
   })
 })
@@ -108,43 +111,43 @@ describe('the status of a transaction without a lock', () => {
   it('is its commit', async () => {
     const store = new PercolatorStore()
     await store.placeWrite('p', at(105), createWrite('put', startTs))
-    expect(await ask(store, { rollbackIfNotExist: true })).toEqual({ type: 'committed', commitTs: at(105) })
+    expect(await checkStatus(store, { rollbackIfNotExist: true })).toEqual({ type: 'committed', commitTs: at(105) })
   })
 
   it('is its rollback, also one that another record carries', async () => {
     const store = new PercolatorStore()
     await store.placeWrite('p', startTs, createRollback(startTs, false))
-    expect(await ask(store)).toEqual({ type: 'rolled-back' })
+    expect(await checkStatus(store)).toEqual({ type: 'rolled-back' })
     await store.placeWrite('p', startTs, { ...createWrite('put', 5n), hasOverlappedRollback: true, gcFence: 0n })
-    expect(await ask(store)).toEqual({ type: 'rolled-back' })
+    expect(await checkStatus(store)).toEqual({ type: 'rolled-back' })
   })
 
   it('is unknown without a trace', async () => {
     const store = new PercolatorStore()
     await store.placeLock('p', { startTs: at(101) })
-    await expect(ask(store)).rejects.toBeInstanceOf(TxnNotFoundError)
-    await expect(ask(store)).rejects.toMatchObject({ startTs, key: bytes('p') })
+    await expect(checkStatus(store)).rejects.toBeInstanceOf(TxnNotFoundError)
+    await expect(checkStatus(store)).rejects.toMatchObject({ startTs, key: bytes('p') })
   })
 
   it('becomes a rollback with rollbackIfNotExist', async () => {
     const store = new PercolatorStore()
     await store.placeWrite('p', 5n, createRollback(5n, false))
-    expect(await ask(store, { rollbackIfNotExist: true })).toEqual({ type: 'lock-not-exist' })
+    expect(await checkStatus(store, { rollbackIfNotExist: true })).toEqual({ type: 'lock-not-exist' })
     expect(await store.history('p')).toEqual([`R@${startTs}<${startTs} protected`, 'R@5<5'])
-    expect(await ask(store, { rollbackIfNotExist: true })).toEqual({ type: 'rolled-back' })
+    expect(await checkStatus(store, { rollbackIfNotExist: true })).toEqual({ type: 'rolled-back' })
   })
 
   it('changes nothing when resolving a pessimistic lock', async () => {
     const store = new PercolatorStore()
-    const question = { rollbackIfNotExist: true, resolvingPessimisticLock: true }
-    expect(await ask(store, question)).toEqual({ type: 'lock-not-exist-do-nothing' })
+    const options = { rollbackIfNotExist: true, resolvingPessimisticLock: true }
+    expect(await checkStatus(store, options)).toEqual({ type: 'lock-not-exist-do-nothing' })
     expect(await store.history('p')).toEqual([])
   })
 
   it('is recorded in an async-commit lock that may overwrite the rollback', async () => {
     const store = new PercolatorStore()
     await store.placeLock('p', { startTs: at(90), useAsyncCommit: true, minCommitTs: at(95) })
-    await ask(store, { rollbackIfNotExist: true })
+    await checkStatus(store, { rollbackIfNotExist: true })
     expect(store.lock('p')?.rollbackTs).toEqual([startTs])
   })
 })
@@ -169,7 +172,7 @@ describe('a secondary', () => {
     expect(await other.history('p')).toEqual([`R@${startTs}<${startTs}`])
   })
 
-  it('that is missing is rolled back for good', async () => {
+  it('that is missing is rolled back permanently', async () => {
     const store = new PercolatorStore()
     await store.placeWrite('p', 5n, createRollback(5n, false))
     await store.placeLock('p', { startTs: at(90), useAsyncCommit: true, minCommitTs: at(95) })
@@ -178,7 +181,7 @@ describe('a secondary', () => {
     expect(store.lock('p')?.rollbackTs).toEqual([startTs])
   })
 
-  it('with a pessimistic lock is unlocked and rolled back for good', async () => {
+  it('with a pessimistic lock is unlocked and rolled back permanently', async () => {
     const store = await lockedStore({ kind: 'pessimistic', forUpdateTs: startTs, shortValue: undefined })
     expect(await check(store)).toEqual({ type: 'rolled-back' })
     expect(store.lock('p')).toBeUndefined()

@@ -16,14 +16,14 @@ export const isId = is.integer(0)
 export const isIds = is.arrayOf(isId)
 export const isStrings = is.arrayOf(is.string)
 /** JSON cannot represent infinity. */
-export const isAmount = is.number(0, Number.MAX_VALUE)
-export const isSigned = is.number(-Number.MAX_VALUE)
-export const isStoreFlow = is.oneOf('add-peer', 'remove-peer')
+export const isNonNegative = is.number(0, Number.MAX_VALUE)
+export const isFiniteNumber = is.number(-Number.MAX_VALUE)
+export const isStoreLimitType = is.oneOf('add-peer', 'remove-peer')
 export const isLabels = is.arrayOf(is.having<StoreLabel>({ key: is.string, value: is.string }))
 export const isKeyRange = is.having({ startKey: is.bytes, endKey: is.bytes })
 export const isFileSystem = is.implementing('FileSystem', 'open', 'stat', 'lock', 'rename')
 export const isDriver = is.implementing('EmbeddedPlacementDriver', 'tryTimestamps', 'reportRegion')
-export const isMember = is.implementing('PlacementDriverMember', 'addMember', 'follow')
+export const isMember = is.implementing('PlacementDriverMember', 'addMember', 'subscribe')
 
 export const isStoreMeta = is.object<StoreMeta>({
   id: isId,
@@ -53,31 +53,36 @@ export const isRegion = is.having<Region>({
 })
 
 const optionalNumber = is.optional(isNumber)
-const traffic = { bytesWritten: isSigned, keysWritten: isSigned, bytesRead: isSigned, keysRead: isSigned }
+const traffic = {
+  bytesWritten: isFiniteNumber,
+  keysWritten: isFiniteNumber,
+  bytesRead: isFiniteNumber,
+  keysRead: isFiniteNumber,
+}
 
 export const isRegionHeartbeat = is.having<RegionHeartbeat>({
   ...traffic,
   region: isRegion,
   leader: isPeer,
   term: isId,
-  intervalStart: is.optional(isSigned),
-  intervalEnd: is.optional(isSigned),
-  approximateSizeBytes: isSigned,
-  approximateKeyCount: isSigned,
-  downPeers: is.optional(is.arrayOf(is.having({ peer: isPeer, downSeconds: isSigned }))),
+  intervalStart: is.optional(isFiniteNumber),
+  intervalEnd: is.optional(isFiniteNumber),
+  approximateSizeBytes: isFiniteNumber,
+  approximateKeyCount: isFiniteNumber,
+  downPeers: is.optional(is.arrayOf(is.having({ peer: isPeer, downSeconds: isFiniteNumber }))),
   pendingPeers: is.optional(is.arrayOf(isPeer)),
 })
 
 export const isStoreStats = is.having<StoreStats>({
   ...traffic,
   storeId: isId,
-  capacityBytes: isSigned,
-  availableBytes: isSigned,
-  usedBytes: isSigned,
+  capacityBytes: isFiniteNumber,
+  availableBytes: isFiniteNumber,
+  usedBytes: isFiniteNumber,
   regionCount: isId,
   isBusy: is.boolean,
-  intervalStart: isSigned,
-  intervalEnd: isSigned,
+  intervalStart: isFiniteNumber,
+  intervalEnd: isFiniteNumber,
   hotReads: is.optional(is.arrayOf(is.having({ regionId: isId }))),
   slowScore: optionalNumber,
   proposeWaitMs: optionalNumber,
@@ -101,12 +106,12 @@ function tagged(tag: string, shapes: Record<string, Record<string, Check>>): Che
 export const isEtcdRange = is.having({ key: is.bytes, rangeEnd: is.bytes })
 const isEtcdOperations = is.arrayOf(
   tagged('kind', {
-    range: { range: isEtcdRange, limit: isSigned },
+    range: { range: isEtcdRange, limit: isFiniteNumber },
     put: { key: is.bytes, value: is.bytes },
     delete: { range: isEtcdRange },
   }),
 )
-const numeric = { value: isSigned }
+const numeric = { value: isFiniteNumber }
 
 export const isEtcdTransaction = isExactly({
   comparisons: is.arrayOf(

@@ -20,18 +20,24 @@ import {
   metadataKeys,
   type PersistedValues,
 } from './persisted-values.ts'
-import type { ReportedRegions } from './reported-regions.ts'
+import type { RegionsInfo } from './regions-info.ts'
 import { labelValue } from './schedule/placement/placement-rule.ts'
 import type { PlacementConfig } from './schedule/placement-config.ts'
-import { compareVersions, formatVersion, mayJoin, parseVersion, type SemanticVersion } from './semantic-version.ts'
+import {
+  compareVersions,
+  formatVersion,
+  isCompatibleVersion,
+  parseVersion,
+  type SemanticVersion,
+} from './semantic-version.ts'
 import {
   canHoldVoters,
   isLabelKey,
   isLabelValue,
   mergeLabels,
-  StoreBook,
   type StoreRecord,
   type StoreSettings,
+  StoresInfo,
 } from './stores.ts'
 
 export interface ClusterRegistryDeps {
@@ -39,7 +45,7 @@ export interface ClusterRegistryDeps {
   readonly values: PersistedValues
   readonly clock: Clock
   /** Receives the first region, and is used to find empty stores. */
-  readonly regions: ReportedRegions
+  readonly regions: RegionsInfo
   /** Returns the current config. */
   readonly placement: () => PlacementConfig
 }
@@ -49,7 +55,7 @@ export interface ClusterRegistryDeps {
  * them before they take effect. The caller must not run the asynchronous methods concurrently.
  */
 export class ClusterRegistry {
-  readonly stores = new StoreBook()
+  readonly stores = new StoresInfo()
   readonly #deps: ClusterRegistryDeps
   #bootstrapTimeMs: number | undefined
   #version: SemanticVersion | undefined
@@ -132,7 +138,10 @@ export class ClusterRegistry {
       .filter((store) => store.meta.state === 'up' && canHoldVoters(store.meta)).length
     const { maxReplicas } = this.#deps.placement()
     if (meta.state === 'up' && canHoldVoters(meta) && !options.force && upCount - 1 < maxReplicas) {
-      throw new InvalidStoreError(id, `only ${upCount - 1} stores would remain up, but max-replicas is ${maxReplicas}; add a store first`)
+      throw new InvalidStoreError(
+        id,
+        `only ${upCount - 1} stores would remain up, but max-replicas is ${maxReplicas}; add a store first`,
+      )
     }
     const offline: StoreMeta = { ...meta, state: 'offline' }
     const settings = { ...settingsOf(record), isDestroyed: options.force }
@@ -142,11 +151,11 @@ export class ClusterRegistry {
     ])
     this.stores.put(offline)
     this.stores.configure(id, settings)
-    await this.buryEmptyStores()
+    await this.tombstoneEmptyStores()
   }
 
   /** Sets an offline store back to up. */
-  async reviveStore(id: StoreId): Promise<void> {
+  async cancelStoreRemoval(id: StoreId): Promise<void> {
     this.checkBootstrapped()
     const { meta, isDestroyed } = this.liveStore(id)
     if (isDestroyed) throw new StoreDestroyedError(id)
@@ -164,10 +173,11 @@ export class ClusterRegistry {
   ): Promise<void> {
     this.checkBootstrapped()
     const { meta } = this.liveStore(id)
-    const wrong = labels.find(({ key, value }) => !isLabelKey(key) || !isLabelValue(value))
-    if (wrong !== undefined) {
-      const rule = 'labels may contain only letters, digits and - _ . /, and keys must start and end with a letter or digit'
-      throw new InvalidStoreError(id, `"${wrong.key}=${wrong.value}" is not a valid label: ${rule}`)
+    const invalid = labels.find(({ key, value }) => !isLabelKey(key) || !isLabelValue(value))
+    if (invalid !== undefined) {
+      const rule =
+        'labels may contain only letters, digits and - _ . /, and keys must start and end with a letter or digit'
+      throw new InvalidStoreError(id, `"${invalid.key}=${invalid.value}" is not a valid label: ${rule}`)
     }
     const changed = { ...meta, labels: mergeLabels(options.replace ? [] : meta.labels, labels) }
     this.#checkLabels(changed)
@@ -177,7 +187,7 @@ export class ClusterRegistry {
   /** Sets the cluster version. Downgrades are allowed. */
   async setVersion(version: SemanticVersion): Promise<void> {
     const lowest = this.stores.lowestVersion()
-    if (lowest !== undefined && !mayJoin(version, lowest)) {
+    if (lowest !== undefined && !isCompatibleVersion(version, lowest)) {
       const reason = `would prevent stores of version ${formatVersion(lowest)} from restarting: upgrade them first`
       throw new InvalidVersionError(formatVersion(version), reason)
     }
@@ -204,22 +214,22 @@ export class ClusterRegistry {
       .filter((meta) => meta.state === 'offline' && this.#deps.regions.load(meta.id).regionCount === 0)
   }
 
-  async buryEmptyStores(): Promise<void> {
+  async tombstoneEmptyStores(): Promise<void> {
     for (const meta of this.emptyOfflineStores()) await this.#save({ ...meta, state: 'tombstone' })
   }
 
   /** Deletes the records of tombstone stores. */
   async removeTombstones(): Promise<void> {
     this.checkBootstrapped()
-    const gone = this.stores.all({ includeTombstones: true }).filter(({ meta }) => meta.state === 'tombstone')
-    if (gone.length === 0) return
+    const tombstones = this.stores.all({ includeTombstones: true }).filter(({ meta }) => meta.state === 'tombstone')
+    if (tombstones.length === 0) return
     await this.#deps.metadata.commit(
-      gone.flatMap(({ meta }) => [
+      tombstones.flatMap(({ meta }) => [
         { key: metadataKeys.store(meta.id), value: undefined },
         { key: metadataKeys.storeSettings(meta.id), value: undefined },
       ]),
     )
-    for (const { meta } of gone) this.stores.remove(meta.id)
+    for (const { meta } of tombstones) this.stores.remove(meta.id)
   }
 
   /** Rejects labels that do not match `location-labels`, if `strictly-match-label` is on. @throws InvalidStoreError */

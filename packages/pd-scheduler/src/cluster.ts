@@ -23,17 +23,17 @@ export function createMemberId(random: Random): bigint {
 
 /** Validates the first store and region as PD 6.1 does. @throws InvalidBootstrapError for the first failed check */
 export function checkBootstrap(store: StoreMeta, region: Region): void {
-  const demand = (holds: boolean, violated: string) => {
-    if (!holds) throw new InvalidBootstrapError(violated)
+  const check = (condition: boolean, reason: string) => {
+    if (!condition) throw new InvalidBootstrapError(reason)
   }
-  demand(store.id > 0, 'the store id is zero')
-  demand(region.startKey.length === 0 && region.endKey.length === 0, 'the first region does not cover all keys')
-  demand(region.id > 0, 'the region id is zero')
-  demand(region.peers.length === 1, `the first region has ${region.peers.length} peers, expected 1`)
+  check(store.id > 0, 'the store id is zero')
+  check(region.startKey.length === 0 && region.endKey.length === 0, 'the first region does not cover all keys')
+  check(region.id > 0, 'the region id is zero')
+  check(region.peers.length === 1, `the first region has ${region.peers.length} peers, expected 1`)
   const peer = region.peers[0]
   assert(peer !== undefined, 'the region has exactly one peer')
-  demand(peer.storeId === store.id, `the peer is on store ${peer.storeId}, expected store ${store.id}`)
-  demand(peer.id > 0, 'the peer id is zero')
+  check(peer.storeId === store.id, `the peer is on store ${peer.storeId}, expected store ${store.id}`)
+  check(peer.id > 0, 'the peer id is zero')
 }
 
 function nonZero(value: bigint): bigint {

@@ -109,8 +109,8 @@ export class InvalidCountError extends StrataError {
 export class InvalidTimestampError extends StrataError {
   readonly code = 'PD_INVALID_TIMESTAMP'
   readonly timestamp: Timestamp
-  constructor(timestamp: Timestamp, violated: string) {
-    super(`cannot reset the TSO to ${timestamp}: ${violated}`)
+  constructor(timestamp: Timestamp, reason: string) {
+    super(`cannot reset the TSO to ${timestamp}: ${reason}`)
     this.timestamp = timestamp
   }
 }
@@ -136,10 +136,10 @@ export class NotBootstrappedError extends StrataError {
 /** The first store or region is invalid. Nothing was changed. */
 export class InvalidBootstrapError extends StrataError {
   readonly code = 'PD_INVALID_BOOTSTRAP'
-  readonly violated: string
-  constructor(violated: string) {
-    super(`cannot bootstrap: ${violated}`)
-    this.violated = violated
+  readonly reason: string
+  constructor(reason: string) {
+    super(`cannot bootstrap: ${reason}`)
+    this.reason = reason
   }
 }
 
@@ -147,11 +147,11 @@ export class InvalidBootstrapError extends StrataError {
 export class InvalidStoreError extends StrataError {
   readonly code = 'PD_INVALID_STORE'
   readonly storeId: StoreId
-  readonly violated: string
-  constructor(storeId: StoreId, violated: string) {
-    super(`invalid request for store ${storeId}: ${violated}`)
+  readonly reason: string
+  constructor(storeId: StoreId, reason: string) {
+    super(`invalid request for store ${storeId}: ${reason}`)
     this.storeId = storeId
-    this.violated = violated
+    this.reason = reason
   }
 }
 
@@ -159,16 +159,16 @@ export class InvalidStoreError extends StrataError {
 export class DuplicateStoreAddressError extends StrataError {
   readonly code = 'PD_DUPLICATE_STORE_ADDRESS'
   readonly storeId: StoreId
-  readonly holderId: StoreId
+  readonly existingStoreId: StoreId
   readonly address: string
-  constructor(storeId: StoreId, holderId: StoreId, address: string) {
+  constructor(storeId: StoreId, existingStoreId: StoreId, address: string) {
     // The message starts like PD's, because tools match on it.
     super(
-      `duplicated store address: store ${storeId} at ${address}, already registered by store ${holderId}. Start this store with ` +
-        `another server.advertise-addr; if store ${holderId} is permanently lost, remove it first: DELETE /pd/api/v1/store/${holderId}?force=true`,
+      `duplicated store address: store ${storeId} at ${address}, already registered by store ${existingStoreId}. Start this store with ` +
+        `another server.advertise-addr; if store ${existingStoreId} is permanently lost, remove it first: DELETE /pd/api/v1/store/${existingStoreId}?force=true`,
     )
     this.storeId = storeId
-    this.holderId = holderId
+    this.existingStoreId = existingStoreId
     this.address = address
   }
 }
@@ -207,11 +207,11 @@ export class StoreNotFoundError extends StrataError {
 export class InvalidRegionError extends StrataError {
   readonly code = 'PD_INVALID_REGION'
   readonly regionId: RegionId
-  readonly violated: string
-  constructor(regionId: RegionId, violated: string) {
-    super(`invalid region ${regionId}: ${violated}`)
+  readonly reason: string
+  constructor(regionId: RegionId, reason: string) {
+    super(`invalid region ${regionId}: ${reason}`)
     this.regionId = regionId
-    this.violated = violated
+    this.reason = reason
   }
 }
 
@@ -246,11 +246,11 @@ export class UnknownRegionError extends StrataError {
 /** The requested timestamp is not valid for a safe point or GC barrier. */
 export class InvalidSafePointError extends StrataError {
   readonly code = 'PD_INVALID_SAFE_POINT'
-  readonly asked: Timestamp
+  readonly requested: Timestamp
   readonly bound: Timestamp
-  constructor(asked: Timestamp, bound: Timestamp, violated: string) {
-    super(`${violated}: requested ${asked}, bound is ${bound}`)
-    this.asked = asked
+  constructor(requested: Timestamp, bound: Timestamp, reason: string) {
+    super(`${reason}: requested ${requested}, bound is ${bound}`)
+    this.requested = requested
     this.bound = bound
   }
 }
@@ -260,22 +260,22 @@ export class PdLimitError extends StrataError {
   readonly code = 'PD_LIMIT'
   readonly what: string
   readonly limit: number
-  readonly asked: number
-  constructor(what: string, limit: number, asked: number) {
-    super(`${what}: ${asked} exceeds the limit of ${limit}`)
+  readonly requested: number
+  constructor(what: string, limit: number, requested: number) {
+    super(`${what}: ${requested} exceeds the limit of ${limit}`)
     this.what = what
     this.limit = limit
-    this.asked = asked
+    this.requested = requested
   }
 }
 
 /** The request uses an unsupported etcd feature, or etcd itself would reject it. */
 export class InvalidEtcdRequestError extends StrataError {
   readonly code = 'PD_INVALID_ETCD_REQUEST'
-  readonly violated: string
-  constructor(violated: string) {
-    super(`etcdserver: ${violated}`)
-    this.violated = violated
+  readonly reason: string
+  constructor(reason: string) {
+    super(`etcdserver: ${reason}`)
+    this.reason = reason
   }
 }
 
@@ -283,11 +283,11 @@ export class InvalidEtcdRequestError extends StrataError {
 export class InvalidServiceError extends StrataError {
   readonly code = 'PD_INVALID_SERVICE'
   readonly serviceId: string
-  readonly violated: string
-  constructor(serviceId: string, violated: string) {
-    super(`service "${serviceId}": ${violated}`)
+  readonly reason: string
+  constructor(serviceId: string, reason: string) {
+    super(`service "${serviceId}": ${reason}`)
     this.serviceId = serviceId
-    this.violated = violated
+    this.reason = reason
   }
 }
 
@@ -335,11 +335,11 @@ export class UnknownSchedulerTypeError extends StrataError {
 export class InvalidSchedulerError extends StrataError {
   readonly code = 'PD_INVALID_SCHEDULER'
   readonly scheduler: string
-  readonly violated: string
-  constructor(scheduler: string, violated: string) {
-    super(`${scheduler}: ${violated}`)
+  readonly reason: string
+  constructor(scheduler: string, reason: string) {
+    super(`${scheduler}: ${reason}`)
     this.scheduler = scheduler
-    this.violated = violated
+    this.reason = reason
   }
 }
 

@@ -1,5 +1,5 @@
 import { checkArgument, compareBytes, fromHex, is, toHex } from '@stratakv/core'
-import { isEtcdRange, isEtcdTransaction, isSigned } from './argument-checks.ts'
+import { isEtcdRange, isEtcdTransaction, isFiniteNumber } from './argument-checks.ts'
 import { InvalidEtcdRequestError, PdLimitError } from './errors.ts'
 import type { Metadata, MetadataChange } from './metadata.ts'
 import { encodeDecimal, encodeJson, isCount, metadataKeys, type PersistedValues } from './persisted-values.ts'
@@ -22,7 +22,7 @@ export interface EtcdRange {
   readonly rangeEnd: Uint8Array
 }
 
-export interface EtcdRangeAnswer {
+export interface EtcdRangeResponse {
   /** In key order, truncated to the limit. */
   readonly entries: readonly EtcdKeyValue[]
   /** Total number of matching entries, ignoring the limit. */
@@ -35,8 +35,8 @@ export type EtcdOperation =
   | { readonly kind: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
   | { readonly kind: 'delete'; readonly range: EtcdRange }
 
-export type EtcdAnswer =
-  | ({ readonly kind: 'range' } & EtcdRangeAnswer)
+export type EtcdResponse =
+  | ({ readonly kind: 'range' } & EtcdRangeResponse)
   /** `previous` is the entry before the put. */
   | { readonly kind: 'put'; readonly previous: EtcdKeyValue | undefined }
   | { readonly kind: 'delete'; readonly previous: readonly EtcdKeyValue[] }
@@ -57,11 +57,11 @@ export interface EtcdTransaction {
 }
 
 /** Maximum number of stored keys. TiDB needs only a few. */
-export const maxEtcdKeys = 10_000
+const maxEtcdKeys = 10_000
 /** Maximum request size, as in etcd (`--max-request-bytes`). */
-export const maxEtcdRequestBytes = 1.5 * 1024 * 1024
+const maxEtcdRequestBytes = 1.5 * 1024 * 1024
 /** Maximum operations per transaction, as in etcd (`--max-txn-ops`). */
-export const maxEtcdTransactionOperations = 128
+const maxEtcdTransactionOperations = 128
 
 /**
  * The subset of etcd's key-value store that TiKV clients use at PD's address. It keeps only the current revision, and
@@ -95,9 +95,9 @@ export class EtcdKv {
   }
 
   /** @param limit 0 = all */
-  range(range: EtcdRange, limit: number): EtcdRangeAnswer {
+  range(range: EtcdRange, limit: number): EtcdRangeResponse {
     checkArgument('range', range, isEtcdRange)
-    checkArgument('limit', limit, isSigned)
+    checkArgument('limit', limit, isFiniteNumber)
     return rangeOf(this.#matching(range, new Map()), limit)
   }
 
@@ -105,17 +105,17 @@ export class EtcdKv {
   async put(key: Uint8Array, value: Uint8Array): Promise<EtcdKeyValue | undefined> {
     checkArgument('key', key, is.bytes)
     checkArgument('value', value, is.bytes)
-    const { answers } = await this.transact({ comparisons: [], success: [{ kind: 'put', key, value }], failure: [] })
-    const answer = answers[0]
-    return answer?.kind === 'put' ? answer.previous : undefined
+    const { responses } = await this.transact({ comparisons: [], success: [{ kind: 'put', key, value }], failure: [] })
+    const response = responses[0]
+    return response?.kind === 'put' ? response.previous : undefined
   }
 
   /** Deletes the keys of a range. Resolves to the entries that were deleted. */
   async delete(range: EtcdRange): Promise<readonly EtcdKeyValue[]> {
     checkArgument('range', range, isEtcdRange)
-    const { answers } = await this.transact({ comparisons: [], success: [{ kind: 'delete', range }], failure: [] })
-    const answer = answers[0]
-    return answer?.kind === 'delete' ? answer.previous : []
+    const { responses } = await this.transact({ comparisons: [], success: [{ kind: 'delete', range }], failure: [] })
+    const response = responses[0]
+    return response?.kind === 'delete' ? response.previous : []
   }
 
   /**
@@ -124,7 +124,7 @@ export class EtcdKv {
    */
   async transact(
     transaction: EtcdTransaction,
-  ): Promise<{ succeeded: boolean; answers: readonly EtcdAnswer[]; revision: number }> {
+  ): Promise<{ succeeded: boolean; responses: readonly EtcdResponse[]; revision: number }> {
     checkArgument('transaction', transaction, isEtcdTransaction)
     return this.#queue.run(() => this.commitInQueue(transaction))
   }
@@ -132,19 +132,19 @@ export class EtcdKv {
   /** Like {@link EtcdKv.transact}, for callers that already run in the queue. @internal */
   async commitInQueue(
     transaction: EtcdTransaction,
-    alongside: readonly MetadataChange[] = [],
-  ): Promise<{ succeeded: boolean; answers: readonly EtcdAnswer[]; revision: number }> {
+    extraChanges: readonly MetadataChange[] = [],
+  ): Promise<{ succeeded: boolean; responses: readonly EtcdResponse[]; revision: number }> {
     checkSize(transaction)
-    const succeeded = transaction.comparisons.every((comparison) => this.#holds(comparison))
+    const succeeded = transaction.comparisons.every((comparison) => this.#evaluate(comparison))
     const revision = this.#revision + 1
     const staged = new Map<string, EtcdKeyValue | undefined>()
-    const answers: EtcdAnswer[] = []
+    const responses: EtcdResponse[] = []
     for (const operation of succeeded ? transaction.success : transaction.failure) {
-      answers.push(this.#stage(operation, staged, revision))
+      responses.push(this.#stage(operation, staged, revision))
     }
-    if (staged.size === 0 && alongside.length === 0) return { succeeded, answers, revision: this.#revision }
+    if (staged.size === 0 && extraChanges.length === 0) return { succeeded, responses, revision: this.#revision }
     let count = this.#entries.size
-    const changes: MetadataChange[] = [...alongside]
+    const changes: MetadataChange[] = [...extraChanges]
     for (const [hex, entry] of staged) {
       count += Number(entry !== undefined) - Number(this.#entries.has(hex))
       changes.push({ key: metadataKeys.etcd(hex), value: entry === undefined ? undefined : encodeEntry(entry) })
@@ -160,10 +160,10 @@ export class EtcdKv {
       this.#ordered = undefined
       this.#revision = revision
     }
-    return { succeeded, answers, revision: this.#revision }
+    return { succeeded, responses, revision: this.#revision }
   }
 
-  #stage(operation: EtcdOperation, staged: Map<string, EtcdKeyValue | undefined>, revision: number): EtcdAnswer {
+  #stage(operation: EtcdOperation, staged: Map<string, EtcdKeyValue | undefined>, revision: number): EtcdResponse {
     switch (operation.kind) {
       case 'range':
         return { kind: 'range', ...rangeOf(this.#matching(operation.range, staged), operation.limit) }
@@ -207,7 +207,7 @@ export class EtcdKv {
       .filter((entry) => entry !== undefined)
   }
 
-  #holds({ key, result, target }: EtcdComparison): boolean {
+  #evaluate({ key, result, target }: EtcdComparison): boolean {
     const entry = this.#entries.get(toHex(key))
     let order: number
     if (target.field === 'value') {
@@ -231,7 +231,7 @@ export class EtcdKv {
   }
 }
 
-function rangeOf(matching: readonly EtcdKeyValue[], limit: number): EtcdRangeAnswer {
+function rangeOf(matching: readonly EtcdKeyValue[], limit: number): EtcdRangeResponse {
   return { entries: limit > 0 ? matching.slice(0, limit) : matching, count: matching.length }
 }
 

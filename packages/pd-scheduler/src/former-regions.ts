@@ -1,4 +1,4 @@
-import { compareBytes, type Region, type RegionId } from '@stratakv/core'
+import { compareBytes, type Region, type RegionId, type RegionRange } from '@stratakv/core'
 import type { RegionState } from './region-state.ts'
 import { type HasRegion, RegionTree } from './region-tree.ts'
 
@@ -69,13 +69,11 @@ export class FormerRegions implements RegionRoutes {
   }
 }
 
-type KeyRange = Pick<Region, 'startKey' | 'endKey'>
-
 const noKey = new Uint8Array(0)
 
 /** The parts of a range that no entry of the tree covers. */
-function gapsWithin(tree: RegionTree<HasRegion>, { startKey, endKey }: KeyRange): KeyRange[] {
-  const gaps: KeyRange[] = []
+function gapsWithin(tree: RegionTree<HasRegion>, { startKey, endKey }: RegionRange): RegionRange[] {
+  const gaps: RegionRange[] = []
   let from = startKey
   for (const { region } of tree.scan(startKey, endKey, 0)) {
     if (compareBytes(region.startKey, from) > 0) gaps.push({ startKey: from, endKey: region.startKey })

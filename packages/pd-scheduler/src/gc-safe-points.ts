@@ -64,9 +64,9 @@ const externalKey = encodeText(externalGcRecord)
 /** Applications may derive a safe point from their own clock. */
 const maxClockSkewMs = 3000
 /** Maximum number of service safe points and barriers combined. */
-export const maxServices = 4096
+const maxServices = 4096
 /** Maximum length of a service or barrier id, in UTF-16 code units. */
-export const maxServiceIdLength = 1024
+const maxServiceIdLength = 1024
 
 export interface GcSafePointsDeps {
   readonly metadata: Metadata
@@ -128,15 +128,15 @@ export class GcSafePoints {
    * Resolves to the effective safe point. See `PlacementDriver.updateGcSafePoint` for `caller`. @throws
    * InvalidSafePointError if it is in the future
    */
-  async updateGcSafePoint(asked: Timestamp, caller?: string): Promise<Timestamp> {
-    checkArgument('asked', asked, is.uint64)
+  async updateGcSafePoint(requested: Timestamp, caller?: string): Promise<Timestamp> {
+    checkArgument('requested', requested, is.uint64)
     checkArgument('caller', caller, is.optional(is.string))
-    this.#checkNotInFuture(asked)
+    this.#checkNotInFuture(requested)
     return this.#deps.queue.run(async () => {
       if (caller === builtInGcCaller && this.isExternal) return this.#gcSafePoint
       // A request below the safe point counts too: that application wants more history than built-in GC keeps.
-      if (caller !== builtInGcCaller && asked > 0n) await this.#saveExternal(true)
-      if (asked > this.#gcSafePoint) await this.#saveGcSafePoint(asked)
+      if (caller !== builtInGcCaller && requested > 0n) await this.#saveExternal(true)
+      if (requested > this.#gcSafePoint) await this.#saveGcSafePoint(requested)
       return this.#gcSafePoint
     })
   }

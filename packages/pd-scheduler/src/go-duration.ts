@@ -3,7 +3,7 @@ const unitMs = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1, us: 1e-
 const part = /(\d+(?:\.\d+)?)(d|h|ms|m|s|us|µs|ns)/g
 
 /** Formats milliseconds as a Go duration: `1h2m3.5s`. */
-export function goDuration(ms: number): string {
+export function formatGoDuration(ms: number): string {
   if (ms > 0 && ms < 1000) return `${Number(ms.toFixed(6))}ms`
   const hours = Math.floor(ms / 3_600_000)
   const minutes = Math.floor(ms / 60_000) % 60

@@ -2,9 +2,9 @@ import { assert } from '@stratakv/core'
 import { InvalidCountError } from './errors.ts'
 
 /** Number of ids in a window. The disk is written once for each window, and a crash skips at most this many ids. */
-export const idWindowCount = 1000
+const idWindowCount = 1000
 /** Maximum number of ids per call. */
-export const maxIdCount = 1_000_000
+const maxIdCount = 1_000_000
 
 /**
  * Allocates ids for stores, regions and peers from one shared sequence. Ids come from a window whose end is persisted.
@@ -31,7 +31,7 @@ export class IdAllocator {
    * Synchronous fast path of {@link IdAllocator.allocate}. Returns `undefined`, and allocates nothing, if a new window
    * must be persisted first.
    */
-  tryTake(count: number): number | undefined {
+  tryAllocate(count: number): number | undefined {
     if (this.#next + count - 1 > this.#savedEnd) return undefined
     const first = this.#next
     this.#next += count
@@ -42,7 +42,7 @@ export class IdAllocator {
    * Returns the first of `count` consecutive ids. @throws InvalidCountError, or a write error, in which case the ids
    * are skipped
    */
-  async take(count: number): Promise<number> {
+  async allocate(count: number): Promise<number> {
     if (!Number.isInteger(count) || count < 1 || count > maxIdCount)
       throw new InvalidCountError('id', count, maxIdCount)
     // Reserved before the first `await`, so that two callers never see the same `#next`.

@@ -39,13 +39,13 @@ export {
   UnknownSchedulerTypeError,
 } from './errors.ts'
 export type {
-  EtcdAnswer,
   EtcdComparison,
   EtcdKeyValue,
   EtcdKv,
   EtcdOperation,
   EtcdRange,
-  EtcdRangeAnswer,
+  EtcdRangeResponse,
+  EtcdResponse,
   EtcdTransaction,
 } from './etcd-kv.ts'
 export { etcdRecords } from './etcd-records.ts'
@@ -60,10 +60,10 @@ export {
   savedSafePointKey,
   type TxnSafePointAdvance,
 } from './gc-safe-points.ts'
-export type { HeatMap, HeatMapQuery } from './key-heat/heat-map.ts'
-export type { HeatRange } from './key-heat/heat-rows.ts'
-export type { KeyHeat, KeyHeatOptions } from './key-heat/key-heat.ts'
-export type { Traffic } from './key-heat/traffic.ts'
+export type { Heatmap, HeatmapQuery } from './key-visualizer/heatmap.ts'
+export type { HeatmapRange } from './key-visualizer/heatmap-rows.ts'
+export type { KeyVisualizer, KeyVisualizerOptions } from './key-visualizer/key-visualizer.ts'
+export type { Traffic } from './key-visualizer/traffic.ts'
 export {
   DefaultKeyspaceError,
   InvalidKeyspaceError,
@@ -98,29 +98,30 @@ export type {
 } from './placement-driver.ts'
 export type { RegionList } from './region-list.ts'
 export type { RegionBuckets, RegionState } from './region-state.ts'
-export type { AcceptedReport, RegionDirectory, StoreLoad } from './reported-regions.ts'
+export type { AcceptedReport, RegionLookup, StoreLoad } from './regions-info.ts'
+export type { CheckerController, CheckerName, CheckResult } from './schedule/checker-controller.ts'
 export type { SchedulerSettings } from './schedule/cluster-scheduler.ts'
 export type { ClusterView, StoreInfluence, StoreView } from './schedule/cluster-view.ts'
-export type { Flow, FlowDirectory, FlowKind, FlowRole, HotRegion, RegionFlows } from './schedule/flow/region-flows.ts'
+export type { Coordinator } from './schedule/coordinator.ts'
+export type { Flow, FlowKind, FlowRole, FlowStats, HotRegion, RegionFlows } from './schedule/flow/region-flows.ts'
+export type { HeartbeatStream, HeartbeatStreams } from './schedule/heartbeat-streams.ts'
 export type { Influences } from './schedule/influences.ts'
 export type { Operator, OperatorRecord, OperatorStatus } from './schedule/operator.ts'
-export type { OperatorBook } from './schedule/operator-book.ts'
 export type { OperatorMove } from './schedule/operator-brief.ts'
+export type { OperatorController } from './schedule/operator-controller.ts'
 export type { OperatorKind, OperatorPlan } from './schedule/operator-plan.ts'
 export type { OperatorStep, StepPeer } from './schedule/operator-step.ts'
-export type { OrderStream, OrderStreams } from './schedule/order-streams.ts'
 export type {
   LabelConstraint,
   PlacementRule,
   RuleGroup,
   RuleRole,
 } from './schedule/placement/placement-rule.ts'
-export type { PlacementRules } from './schedule/placement/placement-rules.ts'
-export type { KeyRange } from './schedule/placement/range-index.ts'
 export type { RegionLabel, RegionLabelRule, RegionLabels } from './schedule/placement/region-label.ts'
-export type { RegionLabelBook } from './schedule/placement/region-label-book.ts'
 export { InvalidRegionLabelError } from './schedule/placement/region-label-format.ts'
+export type { RegionLabeler } from './schedule/placement/region-labeler.ts'
 export { InvalidHexKeyError, InvalidPlacementRuleError } from './schedule/placement/rule-format.ts'
+export type { RuleManager } from './schedule/placement/rule-manager.ts'
 export { RuleCoverageError, type RuleIndex, type RuleSet } from './schedule/placement/rule-set.ts'
 export {
   defaultPlacementConfig,
@@ -131,11 +132,9 @@ export {
 } from './schedule/placement-config.ts'
 export type { PlacementOption } from './schedule/placement-option.ts'
 export type { OverriddenOption, PlacementSettings } from './schedule/placement-settings.ts'
-export type { CheckerFinding, CheckerName, RegionCheckers } from './schedule/region-checkers.ts'
 export type { RegionPatrol } from './schedule/region-patrol.ts'
 export type { ReplicationProgress } from './schedule/replication.ts'
-export type { Scheduler } from './schedule/scheduler.ts'
+export type { SchedulerActivity, SchedulerStatus } from './schedule/scheduler-controller.ts'
 export type { SchedulerSet } from './schedule/scheduler-set.ts'
-export type { SchedulerActivity, SchedulerStatus } from './schedule/scheduler-turns.ts'
-export type { StoreFlow } from './schedule/store-limit.ts'
+export type { StoreLimitType } from './schedule/store-limit.ts'
 export type { StoreRecord, StoreReport, StoreSettings, StoreStateName, StoreWeights } from './stores.ts'

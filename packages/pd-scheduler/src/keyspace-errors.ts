@@ -3,30 +3,30 @@ import { StrataError } from '@stratakv/core'
 /** There is no keyspace with this name or id. */
 export class KeyspaceNotFoundError extends StrataError {
   readonly code = 'PD_KEYSPACE_NOT_FOUND'
-  readonly asked: string | number
-  constructor(asked: string | number) {
-    super(`keyspace does not exist: ${asked}`)
-    this.asked = asked
+  readonly nameOrId: string | number
+  constructor(nameOrId: string | number) {
+    super(`keyspace does not exist: ${nameOrId}`)
+    this.nameOrId = nameOrId
   }
 }
 
 /** A keyspace already has this name or id. */
 export class KeyspaceExistsError extends StrataError {
   readonly code = 'PD_KEYSPACE_EXISTS'
-  readonly asked: string | number
-  constructor(asked: string | number) {
-    super(`keyspace already exists: ${asked}`)
-    this.asked = asked
+  readonly nameOrId: string | number
+  constructor(nameOrId: string | number) {
+    super(`keyspace already exists: ${nameOrId}`)
+    this.nameOrId = nameOrId
   }
 }
 
 /** A keyspace name, id or config entry is invalid. Nothing was changed. */
 export class InvalidKeyspaceError extends StrataError {
   readonly code = 'PD_INVALID_KEYSPACE'
-  readonly violated: string
-  constructor(violated: string) {
-    super(`illegal keyspace: ${violated}`)
-    this.violated = violated
+  readonly reason: string
+  constructor(reason: string) {
+    super(`illegal keyspace: ${reason}`)
+    this.reason = reason
   }
 }
 
@@ -35,8 +35,8 @@ export class KeyspaceStateError extends StrataError {
   readonly code = 'PD_KEYSPACE_STATE'
   readonly keyspace: string
   readonly state: string
-  constructor(keyspace: string, state: string, refused: string) {
-    super(`keyspace ${keyspace} is ${state}: cannot ${refused}`)
+  constructor(keyspace: string, state: string, action: string) {
+    super(`keyspace ${keyspace} is ${state}: cannot ${action}`)
     this.keyspace = keyspace
     this.state = state
   }
@@ -57,8 +57,8 @@ export class KeyspaceConfigConflictError extends StrataError {
   readonly expected: string | undefined
   readonly found: string | undefined
   constructor(key: string, expected: string | undefined, found: string | undefined) {
-    const shown = (value: string | undefined) => (value === undefined ? 'absent' : JSON.stringify(value))
-    super(`keyspace config precondition failed: ${key} should be ${shown(expected)} and is ${shown(found)}`)
+    const format = (value: string | undefined) => (value === undefined ? 'absent' : JSON.stringify(value))
+    super(`keyspace config precondition failed: ${key} should be ${format(expected)} and is ${format(found)}`)
     this.key = key
     this.expected = expected
     this.found = found

@@ -1,4 +1,4 @@
-import { maxKeyspaceId } from './keyspace-borders.ts'
+import { maxKeyspaceId } from './keyspace-boundaries.ts'
 import { isCount } from './persisted-values.ts'
 
 /**
@@ -25,19 +25,19 @@ export interface Keyspace {
 }
 
 /** Returns `undefined` for an unknown state. */
-export function keyspaceStateNamed(text: string): KeyspaceState | undefined {
+export function parseKeyspaceState(text: string): KeyspaceState | undefined {
   return keyspaceStates.find((state) => state === text.toLowerCase())
 }
 
 /** Decodes a persisted keyspace. @throws TypeError */
 export function decodeKeyspace(json: Keyspace): Keyspace {
-  const isSound =
+  const isValid =
     [json.id, json.createdAt, json.stateChangedAt].every(isCount) &&
     json.id <= maxKeyspaceId &&
     typeof json.name === 'string' &&
     keyspaceStates.includes(json.state) &&
     typeof json.config === 'object' &&
     Object.values(json.config ?? {}).every((value) => typeof value === 'string')
-  if (!isSound) throw new TypeError('not a valid keyspace record')
+  if (!isValid) throw new TypeError('not a valid keyspace record')
   return json
 }

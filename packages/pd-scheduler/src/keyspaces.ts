@@ -1,7 +1,7 @@
 import { type Clock, checkArgument, is } from '@stratakv/core'
 import { isExactly, isNumber } from './argument-checks.ts'
 import { PdLimitError } from './errors.ts'
-import { keyspaceLabelRule, keyspaceLabelRuleId, maxKeyspaceId } from './keyspace-borders.ts'
+import { keyspaceLabelRule, keyspaceLabelRuleId, maxKeyspaceId } from './keyspace-boundaries.ts'
 import {
   DefaultKeyspaceError,
   InvalidKeyspaceError,
@@ -13,7 +13,7 @@ import {
 import { decodeKeyspace, type Keyspace, type KeyspaceConfig, type KeyspaceState } from './keyspace-record.ts'
 import type { MetadataChange } from './metadata.ts'
 import { encodeJson, metadataKeys, type PersistedValues } from './persisted-values.ts'
-import type { RegionLabelBook } from './schedule/placement/region-label-book.ts'
+import type { RegionLabeler } from './schedule/placement/region-labeler.ts'
 import type { SerialQueue } from './serial-queue.ts'
 
 const isConfig = is.satisfying(
@@ -52,11 +52,11 @@ export interface KeyspacesDeps {
   readonly clock: Clock
   readonly values: PersistedValues
   readonly queue: SerialQueue
-  readonly labels: RegionLabelBook
+  readonly labels: RegionLabeler
   /** Unix ms. Used as the creation time of `DEFAULT`. */
-  clusterSinceMs(): number
+  clusterCreatedAtMs(): number
   /** Called when regions from this key on may have to be split. */
-  onBorders(startKey: Uint8Array): void
+  onBoundariesAdded(startKey: Uint8Array): void
 }
 
 /** Arguments of `create`. */
@@ -78,7 +78,7 @@ export class Keyspaces {
   readonly #deps: KeyspacesDeps
   readonly #byId: Map<number, Keyspace>
   readonly #idOfName = new Map<string, number>()
-  readonly #followers = new Set<(changed: Keyspace) => void>()
+  readonly #listeners = new Set<(changed: Keyspace) => void>()
   /** Cache sorted by id; reset on each change. */
   #sorted: readonly Keyspace[] | undefined
   /** No lower id is free. */
@@ -118,7 +118,7 @@ export class Keyspaces {
    * V2 gets no extra regions.
    */
   async open(name: string): Promise<Keyspace | undefined> {
-    if (name === defaultName) await this.#drawDefaultBorders()
+    if (name === defaultName) await this.#addDefaultBoundaries()
     return this.byName(name)
   }
 
@@ -158,7 +158,7 @@ export class Keyspaces {
     checkArgument('state', state, is.oneOf(...Object.keys(nextStates)))
     return this.#deps.queue.run(async () => {
       if (id === defaultId) throw new DefaultKeyspaceError()
-      const old = this.#demand(id)
+      const old = this.#require(id)
       if (old.state === state) return old
       if (!nextStates[old.state].includes(state)) throw new KeyspaceStateError(old.name, old.state, `become ${state}`)
       const changed: Keyspace = { ...old, state, stateChangedAt: this.#unixSeconds() }
@@ -180,7 +180,7 @@ export class Keyspaces {
     checkArgument('changes', changes, isConfigChange)
     checkArgument('expected', expected, isConfigChange)
     return this.#deps.queue.run(async () => {
-      const old = this.#demand(id)
+      const old = this.#require(id)
       if (old.state !== 'enabled' && old.state !== 'disabled')
         throw new KeyspaceStateError(old.name, old.state, 'change its config')
       const config = new Map(Object.entries(old.config))
@@ -201,10 +201,10 @@ export class Keyspaces {
   /**
    * Calls `listener` with each created or changed keyspace once the change is durable. Returns an unsubscribe function.
    */
-  follow(listen: (changed: Keyspace) => void): () => void {
-    checkArgument('listen', listen, is.function)
-    this.#followers.add(listen)
-    return () => this.#followers.delete(listen)
+  subscribe(listener: (changed: Keyspace) => void): () => void {
+    checkArgument('listener', listener, is.function)
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
   }
 
   /** Persists a keyspace and its label rule atomically. */
@@ -213,32 +213,32 @@ export class Keyspaces {
     const isNew = this.byId(id) === undefined
     const record = [{ key: metadataKeys.keyspace(id), value: encodeJson(keyspace) }]
     const removed = state === 'tombstone' ? [keyspaceLabelRuleId(id)] : []
-    await this.#drawBorders(isNew ? [defaultId, id] : [], removed, record)
+    await this.#addBoundaries(isNew ? [defaultId, id] : [], removed, record)
     this.#byId.set(id, keyspace)
     this.#idOfName.set(name, id)
     this.#sorted = undefined
-    for (const listen of this.#followers) listen(keyspace)
+    for (const listener of this.#listeners) listener(keyspace)
   }
 
-  async #drawDefaultBorders(): Promise<void> {
+  async #addDefaultBoundaries(): Promise<void> {
     // Only the first client has to wait for other changes.
-    if (this.#hasBorders(defaultId)) return
-    await this.#deps.queue.run(() => this.#drawBorders([defaultId], [], []))
+    if (this.#hasBoundaries(defaultId)) return
+    await this.#deps.queue.run(() => this.#addBoundaries([defaultId], [], []))
   }
 
   /** Adds the label rules of keyspaces that lack them. Must run in the queue. */
-  async #drawBorders(
+  async #addBoundaries(
     ids: readonly number[],
     removed: readonly string[],
     others: readonly MetadataChange[],
   ): Promise<void> {
-    const rules = ids.filter((id) => !this.#hasBorders(id)).map(keyspaceLabelRule)
+    const rules = ids.filter((id) => !this.#hasBoundaries(id)).map(keyspaceLabelRule)
     await this.#deps.labels.changeInQueue(rules, removed, others)
     const first = rules[0]?.ranges[0]
-    if (first !== undefined) this.#deps.onBorders(first.startKey)
+    if (first !== undefined) this.#deps.onBoundariesAdded(first.startKey)
   }
 
-  #hasBorders(id: number): boolean {
+  #hasBoundaries(id: number): boolean {
     return this.#deps.labels.get(keyspaceLabelRuleId(id)) !== undefined
   }
 
@@ -246,11 +246,11 @@ export class Keyspaces {
   #default(): Keyspace {
     const saved = this.#byId.get(defaultId)
     if (saved !== undefined) return saved
-    const createdAt = Math.floor(this.#deps.clusterSinceMs() / 1000)
+    const createdAt = Math.floor(this.#deps.clusterCreatedAtMs() / 1000)
     return { id: defaultId, name: defaultName, state: 'enabled', createdAt, stateChangedAt: createdAt, config: {} }
   }
 
-  #demand(id: number): Keyspace {
+  #require(id: number): Keyspace {
     const found = this.byId(id)
     if (found === undefined) throw new KeyspaceNotFoundError(id)
     return found

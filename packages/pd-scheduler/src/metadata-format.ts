@@ -12,7 +12,7 @@ export interface MetadataChange {
   readonly value: Uint8Array | undefined
 }
 
-export const formatVersion = 1
+const formatVersion = 1
 export const headerBytes = 32
 export const recordHeaderBytes = 16
 /** Maximum record size, including the header. A torn record starts at most this far from the end of the file. */
@@ -75,7 +75,7 @@ export interface RecoveredMetadata {
   /** Sequence of the last valid record; 0n when there is none. */
   readonly sequence: bigint
   /** Length of the valid part. It is shorter than the file when a crash has torn the last record. */
-  readonly soundBytes: number
+  readonly validBytes: number
   readonly snapshotBytes: number
 }
 
@@ -95,9 +95,8 @@ export function recoverMetadata(path: string, file: Uint8Array): RecoveredMetada
   while (at < file.length) {
     const end = recordEnd(file, at, sequence + 1n)
     if (end === undefined) {
-      if (at < snapshotEnd)
-        throw new MetadataCorruptionError(path, at, 'checksum mismatch in a snapshot record')
-      const next = nextSound(file, at + 1, sequence)
+      if (at < snapshotEnd) throw new MetadataCorruptionError(path, at, 'checksum mismatch in a snapshot record')
+      const next = findNextValidRecord(file, at + 1, sequence)
       if (next !== undefined) {
         throw new MetadataCorruptionError(
           path,
@@ -122,7 +121,7 @@ export function recoverMetadata(path: string, file: Uint8Array): RecoveredMetada
     at = end
   }
   if (at < snapshotEnd) throw new MetadataCorruptionError(path, at, 'the snapshot is truncated')
-  return { state, sequence, soundBytes: at, snapshotBytes }
+  return { state, sequence, validBytes: at, snapshotBytes }
 }
 
 /**
@@ -165,7 +164,7 @@ function recordEnd(file: Uint8Array, at: number, sequence: bigint): number | und
 }
 
 /** Position of a valid record with a later sequence, if there is one. This is fast, because few positions have a plausible sequence. */
-function nextSound(file: Uint8Array, from: number, sequence: bigint): number | undefined {
+function findNextValidRecord(file: Uint8Array, from: number, sequence: bigint): number | undefined {
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   const maxPlausible = sequence + 1n + BigInt(Math.ceil((file.length - from) / recordHeaderBytes))
   for (let at = from; at + recordHeaderBytes <= file.length; at++) {
@@ -180,7 +179,7 @@ function readChanges(
   file: Uint8Array,
   start: number,
   end: number,
-  take: (key: string, value: Uint8Array | undefined) => void,
+  onChange: (key: string, value: Uint8Array | undefined) => void,
 ): void {
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   let at = start
@@ -191,12 +190,12 @@ function readChanges(
     if (keyEnd > end) throw new MetadataCorruptionError(path, at, 'a change runs past the end of its record')
     const key = decodeKey(path, file, keyStart, keyEnd)
     if (op === opDelete) {
-      take(key, undefined)
+      onChange(key, undefined)
       at = keyEnd
     } else if (op === opPut) {
       const valueEnd = keyEnd + 4 <= end ? keyEnd + 4 + view.getUint32(keyEnd, true) : Number.POSITIVE_INFINITY
       if (valueEnd > end) throw new MetadataCorruptionError(path, at, 'a value runs past the end of its record')
-      take(key, file.subarray(keyEnd + 4, valueEnd))
+      onChange(key, file.subarray(keyEnd + 4, valueEnd))
       at = valueEnd
     } else {
       throw new MetadataCorruptionError(path, at, `unknown change type ${op}`)

@@ -8,7 +8,7 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 import { isFileSystem } from './argument-checks.ts'
-import { isMemberStore } from './member/member-folder.ts'
+import { isMemberStore } from './member/member-directory.ts'
 import { recoverMetadata } from './metadata-format.ts'
 import { metadataFileName } from './metadata-store.ts'
 import { decodeRegion, decodeStore, type EntrySource, metadataKeys, PersistedValues } from './persisted-values.ts'
@@ -46,7 +46,7 @@ export async function readPlacementDriverRecords(
   } finally {
     await file.close()
   }
-  const { state, soundBytes } = recoverMetadata(path, bytes)
+  const { state, validBytes } = recoverMetadata(path, bytes)
   const source: EntrySource = {
     path,
     get: (key) => state.get(key),
@@ -64,6 +64,6 @@ export async function readPlacementDriverRecords(
     stores: values.decodeAll(metadataKeys.storePrefix, decodeStore),
     regions: values.decodeAll(metadataKeys.regionPrefix, decodeRegion),
     gcSafePoint: values.decimal(metadataKeys.gcSafePoint) ?? 0n,
-    tornBytes: bytes.length - soundBytes,
+    tornBytes: bytes.length - validBytes,
   }
 }

@@ -82,12 +82,12 @@ export class MetadataStore implements Metadata {
       const bytes = new Uint8Array(await file.sizeBytes())
       const read = await file.readAt(bytes, 0)
       const recovered = recoverMetadata(path, bytes.subarray(0, read))
-      if (recovered.soundBytes < read) await file.truncate(recovered.soundBytes)
+      if (recovered.validBytes < read) await file.truncate(recovered.validBytes)
       // After a process crash, the data may be only in the page cache. PD acts on it from now on, so it must survive a
       // later power failure.
       await file.sync('all')
       await fs.syncDirectory(options.directory)
-      return new MetadataStore(fs, options, path, file, { ...recovered, sizeBytes: recovered.soundBytes })
+      return new MetadataStore(fs, options, path, file, { ...recovered, sizeBytes: recovered.validBytes })
     } catch (error) {
       await file.close()
       throw error

@@ -1,9 +1,9 @@
 import { InvalidMetadataError, PdLimitError } from './errors.ts'
 import { decodeEntry } from './etcd-kv.ts'
 import { decodeService } from './gc-safe-points.ts'
-import { HeatBorders } from './key-heat/heat-borders.ts'
-import { HeatColumn } from './key-heat/heat-column.ts'
-import { bordersKey, columnPrefix } from './key-heat/heat-records.ts'
+import { HeatmapBoundaries } from './key-visualizer/heatmap-boundaries.ts'
+import { HeatmapColumn } from './key-visualizer/heatmap-column.ts'
+import { boundariesKey, columnPrefix } from './key-visualizer/heatmap-storage.ts'
 import { decodeKeyspace } from './keyspace-record.ts'
 import { decodeMember, groupKeys } from './member/group-records.ts'
 import type { Metadata, MetadataChange } from './metadata.ts'
@@ -17,9 +17,9 @@ import {
   metadataKeys,
   parseDecimal,
 } from './persisted-values.ts'
-import { decodeRule } from './schedule/placement/placement-rules.ts'
 import { readRegionLabelRule } from './schedule/placement/region-label-format.ts'
 import { readGroup } from './schedule/placement/rule-format.ts'
+import { decodeRule } from './schedule/placement/rule-manager.ts'
 
 /** Throws if the value cannot be loaded. `keyRest` is the part of the key after its prefix. */
 type Decoder = (value: Uint8Array, keyRest: string) => unknown
@@ -55,8 +55,8 @@ const decoders = Object.entries<Decoder>({
   [metadataKeys.schedulerPrefix]: opaque,
   [metadataKeys.etcdRevision]: count,
   [metadataKeys.etcdPrefix]: json(decodeEntry),
-  [bordersKey]: (value) => HeatBorders.decode(value),
-  [columnPrefix]: (value) => new HeatColumn(value),
+  [boundariesKey]: (value) => HeatmapBoundaries.decode(value),
+  [columnPrefix]: (value) => new HeatmapColumn(value),
   [groupKeys.memberPrefix]: json(decodeMember),
   [groupKeys.removedPrefix]: opaque,
 })

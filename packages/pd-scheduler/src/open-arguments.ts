@@ -16,5 +16,5 @@ export const driverOptions: Shape<PlacementDriverOptions> = {
   name: is.optional(is.nonEmptyString),
   rewriteAfterBytes: is.optional(is.number(0)),
   placement: is.optional(hasPlacementOptionNames),
-  keyHeat: is.optional(isExactly({ columnMs: is.integer(1) })),
+  keyVisualizer: is.optional(isExactly({ columnMs: is.integer(1) })),
 }

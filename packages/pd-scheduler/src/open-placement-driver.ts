@@ -9,10 +9,10 @@ import { validating } from './metadata-validation.ts'
 import { driverDeps, driverOptions } from './open-arguments.ts'
 import { encodeDecimal, metadataKeys } from './persisted-values.ts'
 import {
+  defaultRewriteAfterBytes,
   EmbeddedPlacementDriver,
   type PlacementDriverDeps,
   type PlacementDriverOptions,
-  rewriteAfterBytesDefault,
 } from './placement-driver.ts'
 import { placementConfig } from './schedule/placement-config.ts'
 
@@ -32,7 +32,7 @@ export async function openPlacementDriver(
   checkArgument('options', options, isExactly(driverOptions))
   placementConfig(options.placement)
   const { fs, clock, random } = deps
-  const { directory, rewriteAfterBytes = rewriteAfterBytesDefault } = options
+  const { directory, rewriteAfterBytes = defaultRewriteAfterBytes } = options
   await createDurableDirectory(fs, directory)
   const lock = await fs.lock(`${directory}/LOCK`)
   let metadata: MetadataStore | undefined

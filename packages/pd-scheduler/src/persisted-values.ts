@@ -86,7 +86,7 @@ export class PersistedValues {
     try {
       return parseDecimal(text)
     } catch (cause) {
-      throw this.#unusable(key, (cause as TypeError).message, { cause })
+      throw this.#invalidEntry(key, (cause as TypeError).message, { cause })
     }
   }
 
@@ -94,7 +94,7 @@ export class PersistedValues {
   count(key: string): number | undefined {
     const value = this.decimal(key)
     if (value !== undefined && value > BigInt(Number.MAX_SAFE_INTEGER))
-      throw this.#unusable(key, `${value} is too large`)
+      throw this.#invalidEntry(key, `${value} is too large`)
     return value === undefined ? undefined : Number(value)
   }
 
@@ -107,12 +107,12 @@ export class PersistedValues {
       if (typeof value !== 'object' || value === null) throw new TypeError('it is not an object')
       return value as T
     } catch (cause) {
-      throw this.#unusable(key, (cause as TypeError).message, { cause })
+      throw this.#invalidEntry(key, (cause as TypeError).message, { cause })
     }
   }
 
   required<T>(key: string, value: T | undefined): T {
-    if (value === undefined) throw this.#unusable(key, 'it is missing')
+    if (value === undefined) throw this.#invalidEntry(key, 'it is missing')
     return value
   }
 
@@ -122,12 +122,12 @@ export class PersistedValues {
       try {
         return decode(JSON.parse(decoder.decode(bytes)) as never, key.slice(prefix.length))
       } catch (cause) {
-        throw this.#unusable(key, cause instanceof Error ? cause.message : String(cause), { cause })
+        throw this.#invalidEntry(key, cause instanceof Error ? cause.message : String(cause), { cause })
       }
     })
   }
 
-  #unusable(key: string, reason: string, options?: ErrorOptions): MetadataValueError {
+  #invalidEntry(key: string, reason: string, options?: ErrorOptions): MetadataValueError {
     return new MetadataValueError(this.#store.path, key, reason, options)
   }
 }
@@ -143,30 +143,30 @@ export function encodeStore(meta: StoreMeta): Uint8Array {
 }
 
 const storeStates: readonly string[] = ['up', 'offline', 'tombstone'] satisfies StoreMeta['state'][]
-const storeTexts = ['address', 'peerAddress', 'statusAddress', 'version', 'gitHash', 'deployPath'] as const
+const storeStringFields = ['address', 'peerAddress', 'statusAddress', 'version', 'gitHash', 'deployPath'] as const
 
 /** @throws TypeError */
 export function decodeStore(json: StoreMeta): StoreMeta {
-  const isSound =
+  const isValid =
     isCount(json.id) &&
     Number.isSafeInteger(json.startTimestamp) &&
     storeStates.includes(json.state) &&
-    storeTexts.every((name) => typeof json[name] === 'string') &&
+    storeStringFields.every((name) => typeof json[name] === 'string') &&
     Array.isArray(json.labels) &&
     json.labels.every((label) => typeof label?.key === 'string' && typeof label.value === 'string')
-  if (!isSound) throw new TypeError('not a valid store record')
+  if (!isValid) throw new TypeError('not a valid store record')
   return json
 }
 
 /** @throws TypeError */
 export function decodeStoreSettings(json: StoreSettings, id: string): { id: number; settings: StoreSettings } {
   const isRate = (value: unknown) => typeof value === 'number' && value >= 0
-  const isSound =
+  const isValid =
     isRate(json.weights?.leader) &&
     isRate(json.weights.region) &&
     Object.values(json.limits ?? {}).every(isRate) &&
     typeof json.isDestroyed === 'boolean'
-  if (!isSound) throw new TypeError('not a valid store settings record')
+  if (!isValid) throw new TypeError('not a valid store settings record')
   return { id: Number(id), settings: json }
 }
 
@@ -200,11 +200,11 @@ const peerRoles: readonly string[] = ['voter', 'learner', 'incoming-voter', 'dem
 
 /** @throws TypeError, InvalidHexError */
 export function decodeRegion(json: RegionJson): Region {
-  const isSound =
+  const isValid =
     [json.id, json.version, json.confVer].every(isCount) &&
     Array.isArray(json.peers) &&
     json.peers.every((peer) => isCount(peer?.[0]) && isCount(peer[1]) && peerRoles.includes(peer[2]))
-  if (!isSound) throw new TypeError('not a valid region record')
+  if (!isValid) throw new TypeError('not a valid region record')
   return {
     id: json.id,
     startKey: fromHex(json.start),

@@ -27,16 +27,16 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 import {
-  isAmount,
   isExactly,
+  isFiniteNumber,
   isId,
   isIds,
   isLabels,
+  isNonNegative,
   isNumber,
   isRegion,
   isRegionHeartbeat,
-  isSigned,
-  isStoreFlow,
+  isStoreLimitType,
   isStoreMeta,
   isStoreStats,
   isStrings,
@@ -55,21 +55,25 @@ import { EtcdKv } from './etcd-kv.ts'
 import type { RegionRoutes } from './former-regions.ts'
 import { GcSafePoints, neverExpires } from './gc-safe-points.ts'
 import { IdAllocator } from './id-allocator.ts'
-import { defaultKeyHeatOptions, KeyHeat, type KeyHeatOptions } from './key-heat/key-heat.ts'
+import {
+  defaultKeyVisualizerOptions,
+  KeyVisualizer,
+  type KeyVisualizerOptions,
+} from './key-visualizer/key-visualizer.ts'
 import { Keyspaces } from './keyspaces.ts'
 import type { Metadata } from './metadata.ts'
 import { decodeRegion, encodeDecimal, metadataKeys, PersistedValues } from './persisted-values.ts'
 import { RegionSaver } from './region-saver.ts'
 import type { RegionBuckets, RegionState } from './region-state.ts'
-import { type AcceptedReport, checkReport, type RegionDirectory, ReportedRegions } from './reported-regions.ts'
-import { localHeartbeats } from './schedule/order-streams.ts'
-import { PlacementRules } from './schedule/placement/placement-rules.ts'
-import { RegionLabelBook } from './schedule/placement/region-label-book.ts'
+import { type AcceptedReport, checkReport, type RegionLookup, RegionsInfo } from './regions-info.ts'
+import { Coordinator } from './schedule/coordinator.ts'
+import { localHeartbeats } from './schedule/heartbeat-streams.ts'
+import { RegionLabeler } from './schedule/placement/region-labeler.ts'
+import { RuleManager } from './schedule/placement/rule-manager.ts'
 import type { PlacementConfig } from './schedule/placement-config.ts'
 import { PlacementSettings } from './schedule/placement-settings.ts'
 import { type ReplicationProgress, replicationProgress } from './schedule/replication.ts'
-import { Scheduler } from './schedule/scheduler.ts'
-import type { StoreFlow } from './schedule/store-limit.ts'
+import type { StoreLimitType } from './schedule/store-limit.ts'
 import { compareVersions, formatVersion, parseVersion } from './semantic-version.ts'
 import { SerialQueue } from './serial-queue.ts'
 import {
@@ -107,16 +111,16 @@ export interface PlacementDriverOptions {
   /** Scheduling and replication options. Omitted options have PD's defaults. */
   readonly placement?: Partial<PlacementConfig>
   /** Key Visualizer options. */
-  readonly keyHeat?: KeyHeatOptions
+  readonly keyVisualizer?: KeyVisualizerOptions
 }
 
 /** Maximum number of new regions in one AskBatchSplit request. */
-export const maxSplitCount = 10_000
+const maxSplitCount = 10_000
 /** Maximum number of queued metadata changes (bootstrap, stores, safe points, etcd writes). */
 const maxWaitingChanges = 10_000
 /** The first version that supports joint consensus. */
 const jointVersion = { major: 5, minor: 0, patch: 0, preRelease: '' }
-export const rewriteAfterBytesDefault = 4 * 1024 * 1024
+export const defaultRewriteAfterBytes = 4 * 1024 * 1024
 
 /**
  * An in-process PD. Stores and clients in the same process use it as a {@link PlacementDriver}; its other properties
@@ -135,25 +139,25 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   readonly startedAtMs: number
   /** Scheduling options, which can change at run time. */
   readonly settings: PlacementSettings
-  readonly regions: RegionDirectory
+  readonly regions: RegionLookup
   /** Placement rules. */
-  readonly rules: PlacementRules
-  readonly regionLabels: RegionLabelBook
+  readonly rules: RuleManager
+  readonly regionLabels: RegionLabeler
   /** Runs the checkers and schedulers, and dispatches operators to the stores. */
-  readonly scheduler: Scheduler
+  readonly coordinator: Coordinator
   readonly etcd: EtcdKv
   readonly gc: GcSafePoints
   readonly keyspaces: Keyspaces
   /** Traffic history by key range. */
-  readonly keyHeat: KeyHeat
+  readonly keyVisualizer: KeyVisualizer
   readonly #release: () => Promise<void>
   readonly #tso: TsoService
   readonly #ids: IdAllocator
   readonly #cluster: ClusterRegistry
-  readonly #regions = new ReportedRegions()
+  readonly #regions = new RegionsInfo()
   readonly #resolvedTs = new ClusterResolvedTs()
   readonly #saver: RegionSaver
-  readonly #queue = new SerialQueue('placement driver changes', maxWaitingChanges)
+  readonly #queue = new SerialQueue('PD metadata changes', maxWaitingChanges)
   readonly #heartbeats: Counter
   #clientUrls: readonly string[]
   #closing: Promise<void> | undefined
@@ -206,17 +210,17 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       regions: this.#regions,
       placement: () => this.placement,
     })
-    this.rules = new PlacementRules({
+    this.rules = new RuleManager({
       clock,
       metadata,
       values,
       queue: this.#queue,
       settings: this.settings,
       stores: () => this.storeRecords({ includeTombstones: false }),
-      onChange: (startKey) => this.scheduler.patrol.goTo(startKey),
+      onChange: (startKey) => this.coordinator.patrol.seek(startKey),
     })
-    this.regionLabels = new RegionLabelBook({ clock, metadata, values, queue: this.#queue })
-    this.scheduler = new Scheduler(
+    this.regionLabels = new RegionLabeler({ clock, metadata, values, queue: this.#queue })
+    this.coordinator = new Coordinator(
       {
         ...deps,
         regions: this.#regions,
@@ -231,7 +235,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
         metadata,
         values,
         queue: this.#queue,
-        canJoin: () => this.#cluster.version !== undefined && compareVersions(this.#cluster.version, jointVersion) >= 0,
+        supportsJointConsensus: () =>
+          this.#cluster.version !== undefined && compareVersions(this.#cluster.version, jointVersion) >= 0,
       },
       this.settings,
     )
@@ -240,10 +245,10 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       values,
       queue: this.#queue,
       labels: this.regionLabels,
-      clusterSinceMs: () => this.bootstrapTimeMs ?? this.startedAtMs,
-      onBorders: (startKey) => this.scheduler.patrol.goTo(startKey),
+      clusterCreatedAtMs: () => this.bootstrapTimeMs ?? this.startedAtMs,
+      onBoundariesAdded: (startKey) => this.coordinator.patrol.seek(startKey),
     })
-    this.keyHeat = new KeyHeat({ clock, metadata }, options.keyHeat ?? defaultKeyHeatOptions)
+    this.keyVisualizer = new KeyVisualizer({ clock, metadata }, options.keyVisualizer ?? defaultKeyVisualizerOptions)
     for (const region of values.decodeAll(metadataKeys.regionPrefix, decodeRegion)) this.#regions.restore(region)
     this.#heartbeats = telemetry.counter({
       name: 'pd_scheduler_region_heartbeat',
@@ -272,7 +277,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /** Replaces the URLs in the member list. For a server that learns its port only when it listens. */
-  announce(clientUrls: readonly string[]): void {
+  setClientUrls(clientUrls: readonly string[]): void {
     checkArgument('clientUrls', clientUrls, isStrings)
     this.#clientUrls = [...clientUrls]
   }
@@ -325,7 +330,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   async allocateIds(count: number): Promise<number> {
     checkArgument('count', count, isNumber)
     this.#checkOpen()
-    return this.#ids.take(count)
+    return this.#ids.allocate(count)
   }
 
   /** @throws NotBootstrappedError, InvalidStoreError, DuplicateStoreAddressError, StoreTombstoneError */
@@ -352,9 +357,9 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * durable. No-op for a store that is up.
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, StoreDestroyedError
    */
-  async reviveStore(id: StoreId): Promise<void> {
+  async cancelStoreRemoval(id: StoreId): Promise<void> {
     checkArgument('id', id, isId)
-    return this.#change(() => this.#cluster.reviveStore(id))
+    return this.#change(() => this.#cluster.cancelStoreRemoval(id))
   }
 
   /**
@@ -376,7 +381,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /** Sets a store's leader and region weights. @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
   async setStoreWeights(id: StoreId, weights: StoreWeights): Promise<void> {
     checkArgument('id', id, isId)
-    checkArgument('weights', weights, isExactly({ leader: isAmount, region: isAmount }))
+    checkArgument('weights', weights, isExactly({ leader: isNonNegative, region: isNonNegative }))
     return this.#change(() => this.#cluster.configureStores([id], (old) => ({ ...old, weights })))
   }
 
@@ -385,10 +390,10 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * @param stores `all` also applies to stores that join later
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, InvalidPlacementConfigError
    */
-  async setStoreLimit(stores: readonly StoreId[] | 'all', flow: StoreFlow, perMinute: number): Promise<void> {
+  async setStoreLimit(stores: readonly StoreId[] | 'all', flow: StoreLimitType, perMinute: number): Promise<void> {
     if (stores !== 'all') checkArgument('stores', stores, isIds)
-    checkArgument('flow', flow, isStoreFlow)
-    checkArgument('perMinute', perMinute, isAmount)
+    checkArgument('flow', flow, isStoreLimitType)
+    checkArgument('perMinute', perMinute, isNonNegative)
     if (stores === 'all')
       await this.settings.change(
         flow === 'add-peer' ? { addPeerPerMinute: perMinute } : { removePeerPerMinute: perMinute },
@@ -400,8 +405,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /** Large replicas per minute that may be added to a store, or removed from it. @throws StoreNotFoundError */
-  storeLimit(id: StoreId, flow: StoreFlow): number {
-    checkArgument('flow', flow, isStoreFlow)
+  storeLimit(id: StoreId, flow: StoreLimitType): number {
+    checkArgument('flow', flow, isStoreLimitType)
     const record = this.storeRecord(id)
     if (record === undefined) throw new StoreNotFoundError(id)
     return storeLimit(record, flow, this.placement)
@@ -450,7 +455,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.#cluster.liveStore(report.storeId)
     this.#cluster.stores.report(report, this.clock.unixMs())
     // Checked on every store heartbeat, because a dead store sends none itself.
-    if (this.#cluster.emptyOfflineStores().length > 0) await this.#change(() => this.#cluster.buryEmptyStores())
+    if (this.#cluster.emptyOfflineStores().length > 0) await this.#change(() => this.#cluster.tombstoneEmptyStores())
   }
 
   /** @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
@@ -477,7 +482,9 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     checkArgument('storeId', storeId, isId)
     checkArgument('onOperator', onOperator, is.function)
     this.#checkOpen()
-    return localHeartbeats(this.scheduler.streams, storeId, onOperator, (heartbeat) => this.regionHeartbeat(heartbeat))
+    return localHeartbeats(this.coordinator.streams, storeId, onOperator, (heartbeat) =>
+      this.regionHeartbeat(heartbeat),
+    )
   }
 
   /**
@@ -493,10 +500,10 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       checkReport(report)
       this.#cluster.liveStore(report.leader.storeId)
       const accepted = this.#regions.report(report)
-      if (accepted.worthSaving) this.#saver.save(report.region)
+      if (accepted.needsPersist) this.#saver.save(report.region)
       for (const { region } of accepted.removed) this.#saver.remove(region.id)
-      this.scheduler.reported(accepted)
-      this.keyHeat.note(report.region, accepted.state, accepted.state.flowSeconds)
+      this.coordinator.onRegionHeartbeat(accepted)
+      this.keyVisualizer.record(report.region, accepted.state, accepted.state.flowSeconds)
       this.#heartbeats.add(1, storeId, 'report', 'ok')
       return accepted
     } catch (error) {
@@ -509,9 +516,9 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * Drops a region from the cache until its next heartbeat, to recover from a bad entry.
    * @returns false if the region is unknown
    */
-  forgetRegion(id: RegionId): boolean {
+  dropCachedRegion(id: RegionId): boolean {
     checkArgument('id', id, isId)
-    return this.#regions.forget(id)
+    return this.#regions.remove(id)
   }
 
   /** @returns false when the region is unknown or has newer buckets */
@@ -571,26 +578,20 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     const known = this.regions.byKey(region.startKey)?.region
     if (known === undefined) throw new UnknownRegionError(region.id)
     if (region.epoch.version < known.epoch.version || region.epoch.confVer < known.epoch.confVer) {
-      throw new StaleRegionError(
-        region.id,
-        region.epoch,
-        known.id,
-        known.epoch,
-        'the split request has an older epoch',
-      )
+      throw new StaleRegionError(region.id, region.epoch, known.id, known.epoch, 'the split request has an older epoch')
     }
     const idsEach = 1 + region.peers.length
-    const first = await this.#ids.take(count * idsEach)
-    const given = Array.from({ length: count }, (_, index): SplitIds => {
+    const first = await this.#ids.allocate(count * idsEach)
+    const splitIds = Array.from({ length: count }, (_, index): SplitIds => {
       const regionId = first + index * idsEach
       return { regionId, peerIds: region.peers.map((_, peer) => regionId + 1 + peer) }
     })
-    this.scheduler.splitAsked([region.id, ...given.map(({ regionId }) => regionId)])
-    return given
+    this.coordinator.onSplitRequested([region.id, ...splitIds.map(({ regionId }) => regionId)])
+    return splitIds
   }
 
   timestamps(count: number): Promise<Timestamp> {
-    return this.#tso.take(count)
+    return this.#tso.allocate(count)
   }
 
   /**
@@ -599,7 +600,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * @throws InvalidCountError, ClosedError
    */
   tryTimestamps(count: number): Timestamp | undefined {
-    return this.#tso.tryTake(count)
+    return this.#tso.tryAllocate(count)
   }
 
   /**
@@ -608,7 +609,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * @throws InvalidTimestampError if the TSO is already past `timestamp`, or if it is more than
    * `pd-server.max-gap-reset-ts` ahead
    */
-  async skipTimestamps(timestamp: Timestamp): Promise<void> {
+  async advanceTimestamps(timestamp: Timestamp): Promise<void> {
     checkArgument('timestamp', timestamp, is.uint64)
     this.#checkOpen()
     const aheadMs = physicalMs(timestamp) - this.#tso.unixMs()
@@ -638,7 +639,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /** @throws InvalidServiceError, PdLimitError */
   async updateServiceSafePoint(serviceId: string, safePoint: Timestamp, ttlSeconds: number): Promise<ServiceSafePoint> {
-    checkArgument('ttlSeconds', ttlSeconds, isSigned)
+    checkArgument('ttlSeconds', ttlSeconds, isFiniteNumber)
     this.#checkOpen()
     const { lowest, ttlSeconds: left } = await this.gc.updateService(
       serviceId,
@@ -670,19 +671,19 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   async #close(): Promise<void> {
-    this.scheduler.close()
+    this.coordinator.close()
     await this.#tso.close()
     await this.#queue.idle()
     try {
       await this.#saver.flush()
-      await this.keyHeat.close()
+      await this.keyVisualizer.close()
     } finally {
       await this.#release()
     }
   }
 
   #checkOpen(): void {
-    if (this.#closing !== undefined) throw new ClosedError('placement driver')
+    if (this.#closing !== undefined) throw new ClosedError('PD')
   }
 
   /** Serializes changes, so that what a job has validated still holds when its commit is durable. */

@@ -27,11 +27,11 @@ export class RegionSaver {
   }
 
   save(region: Region): void {
-    this.#note(region.id, region)
+    this.#markDirty(region.id, region)
   }
 
   remove(id: RegionId): void {
-    this.#note(id, undefined)
+    this.#markDirty(id, undefined)
   }
 
   /** Resolves when all pending changes are durable, and cancels the timer. @throws errors of the metadata store */
@@ -40,7 +40,7 @@ export class RegionSaver {
     this.#disarm()
   }
 
-  #note(id: RegionId, region: Region | undefined): void {
+  #markDirty(id: RegionId, region: Region | undefined): void {
     this.#changed.set(id, region)
     if (this.#changed.size >= batchCount) this.#start()
     else this.#arm()

@@ -1,5 +1,5 @@
 /** A store's disk usage and total region size. */
-export interface StoreFill {
+export interface StoreUsage {
   readonly capacityBytes: number
   readonly availableBytes: number
   readonly regionSizeMiB: number
@@ -19,7 +19,7 @@ export interface RegionScoreOptions {
 const floorGiB = 50
 const weightOfSize = 1
 const weightOfSpace = 256
-const lastResort = 1e10
+const lowSpacePenalty = 1e10
 /** Score of a full disk in the older formula. */
 const fullScore = 2 ** 30
 
@@ -27,12 +27,12 @@ const fullScore = 2 ** 30
  * PD's region score (pd v6.1.0, server/core/store.go), without operator influence. It grows with the amount of data,
  * and steeply when little space is left.
  */
-export function regionScore(store: StoreFill, options: RegionScoreOptions): number {
+export function regionScore(store: StoreUsage, options: RegionScoreOptions): number {
   return options.regionScoreFormulaVersion === 'v1' ? scoreBySize(store, options) : scoreBySpace(store, options)
 }
 
 /** Formula v2: the score grows faster than the data as free space shrinks. */
-function scoreBySpace(store: StoreFill, { lowSpaceRatio }: RegionScoreOptions): number {
+function scoreBySpace(store: StoreUsage, { lowSpaceRatio }: RegionScoreOptions): number {
   const capacity = store.capacityBytes / 2 ** 30
   const available = store.availableBytes / 2 ** 30
   const size = store.regionSizeMiB
@@ -43,7 +43,8 @@ function scoreBySpace(store: StoreFill, { lowSpaceRatio }: RegionScoreOptions): 
     return (weightOfSize + (weightOfSpace * (Math.log(capacity) - Math.log(available - floor + 1))) / used) * size
   }
   return (
-    (weightOfSize + (weightOfSpace * Math.log(capacity)) / capacity) * size + (lastResort * (floor - available)) / floor
+    (weightOfSize + (weightOfSpace * Math.log(capacity)) / capacity) * size +
+    (lowSpacePenalty * (floor - available)) / floor
   )
 }
 
@@ -51,14 +52,17 @@ function scoreBySpace(store: StoreFill, { lowSpaceRatio }: RegionScoreOptions): 
  * Formula v1: the score is the size of the regions until `high-space-ratio` of the disk is in use. From `low-space-ratio` on, free space alone
  * counts. The score rises evenly between the two.
  */
-function scoreBySize(store: StoreFill, { lowSpaceRatio, highSpaceRatio }: RegionScoreOptions): number {
+function scoreBySize(store: StoreUsage, { lowSpaceRatio, highSpaceRatio }: RegionScoreOptions): number {
   const [capacity, available] = [store.capacityBytes / 2 ** 20, store.availableBytes / 2 ** 20]
   const size = store.regionSizeMiB
-  const [ample, scarce] = [(1 - highSpaceRatio) * capacity, (1 - lowSpaceRatio) * capacity]
-  if (capacity === 0 || available >= ample) return size
-  if (available <= scarce) return fullScore - available
+  const [highSpaceBound, lowSpaceBound] = [(1 - highSpaceRatio) * capacity, (1 - lowSpaceRatio) * capacity]
+  if (capacity === 0 || available >= highSpaceBound) return size
+  if (available <= lowSpaceBound) return fullScore - available
   // The regions are compressed on disk, so they take less of it than their size.
   const sizePerUsed = size / (capacity - available)
-  const sizeWhenAmple = (capacity - ample) * sizePerUsed
-  return sizeWhenAmple + ((fullScore - scarce - sizeWhenAmple) * (ample - available)) / (ample - scarce)
+  const sizeAtHighSpace = (capacity - highSpaceBound) * sizePerUsed
+  return (
+    sizeAtHighSpace +
+    ((fullScore - lowSpaceBound - sizeAtHighSpace) * (highSpaceBound - available)) / (highSpaceBound - lowSpaceBound)
+  )
 }

@@ -1,6 +1,6 @@
 import { assert, compareBytes, type Region } from '@stratakv/core'
 
-/** What the tree orders: anything that has a region. */
+/** An entry of the tree. */
 export interface HasRegion {
   readonly region: Region
 }
@@ -27,7 +27,7 @@ export class RegionTree<T extends HasRegion> {
   /** The entry whose range holds `key`. */
   find(key: Uint8Array): T | undefined {
     const entry = this.#at(this.#floor(key))
-    return entry !== undefined && holds(entry.region, key) ? entry : undefined
+    return entry !== undefined && containsKey(entry.region, key) ? entry : undefined
   }
 
   /** The entry before the one that holds `key`, if there is no gap between the two. Matches PD's GetPrevRegion. */
@@ -63,7 +63,8 @@ export class RegionTree<T extends HasRegion> {
     const position = this.#floor(start) ?? { leaf: 0, index: 0 }
     let { index } = position
     const first = this.#at(position)
-    if (first !== undefined && compareBytes(first.region.startKey, start) < 0 && !holds(first.region, start)) index++
+    if (first !== undefined && compareBytes(first.region.startKey, start) < 0 && !containsKey(first.region, start))
+      index++
     for (let leaf = position.leaf; leaf < this.#leaves.length; leaf++) {
       const entries = this.#leaves[leaf]!
       for (; index < entries.length; index++) yield entries[index]!
@@ -144,6 +145,6 @@ function lastAtOrBefore(count: number, keyAt: (at: number) => Uint8Array, key: U
   return low - 1
 }
 
-function holds(region: Region, key: Uint8Array): boolean {
+function containsKey(region: Region, key: Uint8Array): boolean {
   return region.endKey.length === 0 || compareBytes(key, region.endKey) < 0
 }

@@ -32,7 +32,7 @@ export function compareVersions(left: SemanticVersion, right: SemanticVersion): 
 }
 
 /** True when a store of `version` may join a cluster at `cluster`: not older, except within the same minor version. */
-export function mayJoin(cluster: SemanticVersion, version: SemanticVersion): boolean {
+export function isCompatibleVersion(cluster: SemanticVersion, version: SemanticVersion): boolean {
   if (compareVersions(cluster, version) <= 0) return true
   return cluster.major === version.major && cluster.minor === version.minor
 }

@@ -1,7 +1,7 @@
 import type { StoreId, StoreLabel, StoreMeta, StoreStats } from '@stratakv/core'
 import { DuplicateStoreAddressError, InvalidStoreError, StoreTombstoneError } from './errors.ts'
-import type { StoreFlow } from './schedule/store-limit.ts'
-import { compareVersions, mayJoin, parseVersion, type SemanticVersion } from './semantic-version.ts'
+import type { StoreLimitType } from './schedule/store-limit.ts'
+import { compareVersions, isCompatibleVersion, parseVersion, type SemanticVersion } from './semantic-version.ts'
 
 /** A store's newest heartbeat. */
 export type StoreReport = StoreStats
@@ -12,13 +12,13 @@ export interface StoreWeights {
   readonly region: number
 }
 
-export const defaultStoreWeights: StoreWeights = { leader: 1, region: 1 }
+const defaultStoreWeights: StoreWeights = { leader: 1, region: 1 }
 
 /** The user-configured settings of one store. Persisted as JSON. */
 export interface StoreSettings {
   readonly weights: StoreWeights
   /** Large replicas per minute that may be added and removed. An omitted limit defaults to the cluster-wide one. */
-  readonly limits: Partial<Readonly<Record<StoreFlow, number>>>
+  readonly limits: Partial<Readonly<Record<StoreLimitType, number>>>
   /** True if the store was declared physically destroyed. It cannot return, and another store may reuse its address. */
   readonly isDestroyed: boolean
 }
@@ -42,7 +42,7 @@ export const disconnectedAfterMs = 20_000
 export const downAfterMs = 30 * 60_000
 
 /** The in-memory store registry. The caller persists a change before applying it here. */
-export class StoreBook {
+export class StoresInfo {
   readonly #records = new Map<StoreId, StoreRecord>()
 
   get(id: StoreId): StoreRecord | undefined {
@@ -93,7 +93,7 @@ export class StoreBook {
     const version = parseVersion(incoming.version)
     if (version === undefined)
       throw new InvalidStoreError(incoming.id, `"${incoming.version}" is not a semantic version`)
-    if (clusterVersion !== undefined && !mayJoin(clusterVersion, version)) {
+    if (clusterVersion !== undefined && !isCompatibleVersion(clusterVersion, version)) {
       throw new InvalidStoreError(
         incoming.id,
         `version "${incoming.version}" is older than the cluster's ${clusterVersion.major}.${clusterVersion.minor}`,
@@ -141,13 +141,13 @@ export function canHoldVoters({ labels }: StoreMeta): boolean {
 export function storeStateName(
   record: StoreRecord,
   unixMs: number,
-  heardSinceMs: number,
+  startedAtMs: number,
   downMs: number,
 ): StoreStateName {
   if (record.meta.state === 'tombstone') return 'Tombstone'
   if (record.meta.state === 'offline') return 'Offline'
-  const silenceMs = unixMs - Math.max(record.lastHeartbeatMs, heardSinceMs)
-  return silenceMs > downMs ? 'Down' : silenceMs > disconnectedAfterMs ? 'Disconnected' : 'Up'
+  const sinceHeartbeatMs = unixMs - Math.max(record.lastHeartbeatMs, startedAtMs)
+  return sinceHeartbeatMs > downMs ? 'Down' : sinceHeartbeatMs > disconnectedAfterMs ? 'Disconnected' : 'Up'
 }
 
 /** Default store limit for TiFlash nodes: twice that of other stores. */
@@ -159,7 +159,7 @@ const tiFlashPerMinute = 30
  */
 export function storeLimit(
   { limits, meta }: StoreRecord,
-  flow: StoreFlow,
+  flow: StoreLimitType,
   forAll: { readonly addPeerPerMinute: number; readonly removePeerPerMinute: number },
 ): number {
   const own = limits[flow]

@@ -11,7 +11,7 @@ import {
 } from '@stratakv/core'
 import { isNumber } from './argument-checks.ts'
 import { InvalidCountError, PdBusyError } from './errors.ts'
-import type { TsoAllocator, TsoVerdict } from './tso.ts'
+import type { TsoAllocator, TsoResult } from './tso.ts'
 
 export interface TsoServiceDeps {
   readonly clock: Clock
@@ -50,7 +50,10 @@ export class TsoService {
     this.#deps = deps
     const { telemetry } = deps
     this.#events = telemetry.counter({ name: 'pd_tso_events', help: 'Timestamp allocator events.', labels: ['type'] })
-    this.#physical = telemetry.gauge({ name: 'pd_cluster_tso', help: 'End of the last persisted TSO window, in Unix ms.' })
+    this.#physical = telemetry.gauge({
+      name: 'pd_cluster_tso',
+      help: 'End of the last persisted TSO window, in Unix ms.',
+    })
     this.#gap = telemetry.gauge({
       name: 'pd_cluster_tso_gap_millionseconds',
       help: 'Gap between the TSO physical time and the wall clock when a window was last persisted, in ms.',
@@ -67,20 +70,20 @@ export class TsoService {
    * {@link TsoService.allocate}.
    * @throws InvalidCountError, ClosedError, PdNotLeaderError
    */
-  tryTake(count: number): Timestamp | undefined {
+  tryAllocate(count: number): Timestamp | undefined {
     checkCount(count)
-    if (this.#closed) throw new ClosedError('placement driver')
+    if (this.#closed) throw new ClosedError('PD')
     // Do not overtake queued callers.
     if (this.#waiters.length > 0) return undefined
-    const verdict = this.#ask(count)
-    if (verdict.kind !== 'granted') return undefined
+    const result = this.#attempt(count)
+    if (result.kind !== 'granted') return undefined
     this.#renew()
-    return verdict.timestamp
+    return result.timestamp
   }
 
   /** The last of `count` timestamps. @throws InvalidCountError, PdBusyError, ClosedError, PdNotLeaderError, MetadataPoisonedError */
-  async take(count: number): Promise<Timestamp> {
-    const timestamp = this.tryTake(count)
+  async allocate(count: number): Promise<Timestamp> {
+    const timestamp = this.tryAllocate(count)
     if (timestamp !== undefined) return timestamp
     if (this.#waiters.length >= maxWaiters) throw new PdBusyError('timestamp requests', maxWaiters)
     return new Promise((resolve, reject) => {
@@ -93,21 +96,21 @@ export class TsoService {
   async skipTo(physicalMs: number): Promise<void> {
     this.#allocator.skipTo(physicalMs, this.#deps.clock.now())
     // Allocating a timestamp forces a durable window, and a restart resumes after that window.
-    await this.take(1)
+    await this.allocate(1)
   }
 
   /** Rejects the queued callers. Resolves when no window write is in flight. */
   async close(): Promise<void> {
     this.#closed = true
-    for (const waiter of this.#waiters.splice(0)) waiter.reject(new ClosedError('placement driver'))
+    for (const waiter of this.#waiters.splice(0)) waiter.reject(new ClosedError('PD'))
     await Promise.allSettled([this.#saving])
   }
 
   /** Synchronous, so that nothing can happen between the lease check and the allocation. */
-  #ask(count: number): TsoVerdict {
+  #attempt(count: number): TsoResult {
     const { clock, checkCurrent } = this.#deps
     checkCurrent()
-    return this.#allocator.take(clock.unixMs(), clock.now(), count)
+    return this.#allocator.allocate(clock.unixMs(), clock.now(), count)
   }
 
   async #serveWaiters(): Promise<void> {
@@ -116,17 +119,17 @@ export class TsoService {
     while (this.#waiters.length > 0) {
       const waiter = this.#waiters[0]!
       try {
-        const verdict = this.#ask(waiter.count)
-        if (verdict.kind === 'granted') {
+        const result = this.#attempt(waiter.count)
+        if (result.kind === 'granted') {
           this.#waiters.shift()
-          waiter.resolve(verdict.timestamp)
-        } else if (verdict.kind === 'window') {
+          waiter.resolve(result.timestamp)
+        } else if (result.kind === 'window') {
           this.#events.add(1, 'wait_window')
-          await (this.#saving ?? this.#save(verdict.endMs))
+          await (this.#saving ?? this.#save(result.endMs))
         } else {
           // The head of the queue waits for at most one forced step, whatever the clock does.
           this.#events.add(1, 'logical_overflow')
-          await sleep(clock, verdict.delayMs)
+          await sleep(clock, result.delayMs)
         }
       } catch (error) {
         this.#waiters.shift()

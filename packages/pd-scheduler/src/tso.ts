@@ -24,7 +24,7 @@ export const defaultTsoOptions: TsoOptions = { windowMs: 3000, renewAtMs: 1000, 
 /** Maximum extension of a window when persisting the previous one took longer than its length. */
 const maxExtraWindowMs = 60_000
 
-export type TsoVerdict =
+export type TsoResult =
   /** `timestamp` is the last of the requested batch. */
   | { readonly kind: 'granted'; readonly timestamp: Timestamp }
   /** Persist a window that ends at `endMs`, call `windowSaved`, and retry. */
@@ -77,7 +77,7 @@ export class TsoAllocator {
   }
 
   /** @param count an integer from 1 to 2^18 */
-  take(unixMs: number, now: Instant, count: number): TsoVerdict {
+  allocate(unixMs: number, now: Instant, count: number): TsoResult {
     if (unixMs > this.#physicalMs) this.#moveTo(unixMs, now)
     // The new physical part may be past the end of the window. It is kept, and can be used when the next window is saved. So timestamps
     // do not lag behind the clock after an idle time.
@@ -87,8 +87,8 @@ export class TsoAllocator {
       // Usually the clock is about to advance, and the caller retries within a millisecond. If the clock has stepped
       // backward, callers would wait until it catches up, so the physical part is then forced forward.
       if (sinceMove < this.#options.forcedStepMs) {
-        const rest = this.#options.forcedStepMs - sinceMove
-        return { kind: 'wait', delayMs: this.#physicalMs - unixMs < 1 ? Math.min(1, rest) : rest }
+        const remainingMs = this.#options.forcedStepMs - sinceMove
+        return { kind: 'wait', delayMs: this.#physicalMs - unixMs < 1 ? Math.min(1, remainingMs) : remainingMs }
       }
       this.#moveTo(this.#physicalMs + 1, now)
       if (this.#physicalMs >= this.#windowEndMs) return this.#window()
@@ -100,8 +100,8 @@ export class TsoAllocator {
 
   /** The end of the window that should be saved soon, or `undefined` while the current one is long enough. */
   renewal(): number | undefined {
-    const restMs = this.#windowEndMs - this.#physicalMs
-    return restMs <= this.#options.renewAtMs ? this.#physicalMs + this.#options.windowMs : undefined
+    const remainingMs = this.#windowEndMs - this.#physicalMs
+    return remainingMs <= this.#options.renewAtMs ? this.#physicalMs + this.#options.windowMs : undefined
   }
 
   /** To be called when a window is durable. */
@@ -115,7 +115,7 @@ export class TsoAllocator {
     this.#movedAt = now
   }
 
-  #window(): TsoVerdict {
+  #window(): TsoResult {
     // If a window expired before it became durable, the disk is too slow for another window of that length, so extend
     // it.
     this.#unservedSinceMs ??= this.#physicalMs

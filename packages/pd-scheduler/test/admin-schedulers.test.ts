@@ -1,7 +1,7 @@
 import { InvalidSchedulerError } from '@stratakv/pd-scheduler'
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import type { ClusterScheduler, SchedulerVerdict } from '../src/schedule/cluster-scheduler.ts'
+import type { ClusterScheduler, ScheduleResult } from '../src/schedule/cluster-scheduler.ts'
 import type { OperatorPlan } from '../src/schedule/operator-plan.ts'
 import { grantLeaderScheduler } from '../src/schedule/schedulers/grant-leader.ts'
 import { labelScheduler } from '../src/schedule/schedulers/label.ts'
@@ -10,14 +10,14 @@ import { shuffleLeaderScheduler } from '../src/schedule/schedulers/shuffle-leade
 import { shuffleRegionScheduler } from '../src/schedule/schedulers/shuffle-region.ts'
 import { placed, type SampleView, sampleStore, sampleView } from './sample-view.ts'
 
-function turn(scheduler: ClusterScheduler, view: SampleView, seed = 1): SchedulerVerdict {
-  return scheduler.plan(view, { now: 0, roomCount: 64, random: seededRandom(seed) })
+function runOnce(scheduler: ClusterScheduler, view: SampleView, seed = 1): ScheduleResult {
+  return scheduler.plan(view, { now: 0, freeSlots: 64, random: seededRandom(seed) })
 }
 
 const text = (key: Uint8Array) => new TextDecoder().decode(key)
 
 /** Applies the plan's target placement to the region. */
-function carryOut(view: SampleView, { state, voters, leader, leaders }: OperatorPlan): void {
+function execute(view: SampleView, { state, voters, leader, leaders }: OperatorPlan): void {
   const { id, startKey, endKey, epoch } = state.region
   const now = state.leader!.storeId
   placed(view, id, [text(startKey), text(endKey)], voters.join(' '), {
@@ -37,13 +37,13 @@ describe('grant-leader', () => {
     const scheduler = grantLeaderScheduler.create(settings)
     expect(scheduler.pausedStores).toEqual([3])
     expect(
-      turn(scheduler, view)
+      runOnce(scheduler, view)
         .plans.map(({ state }) => state.region.id)
         .sort(),
     ).toEqual([10, 13])
     // With store 4 in the list too, region 13 stays where it is.
     const both = grantLeaderScheduler.create(grantLeaderScheduler.change!(settings, { store_id: 4 }, view))
-    const moves = turn(both, view).plans.map((plan) => `${plan.state.region.id} to ${plan.leader}`)
+    const moves = runOnce(both, view).plans.map((plan) => `${plan.state.region.id} to ${plan.leader}`)
     expect(moves.sort()).toEqual(['10 to 3', '11 to 4'])
   })
 })
@@ -57,8 +57,8 @@ describe('shuffle-leader and shuffle-region', () => {
     const replicaTargets = new Set<number>()
     // Use a fixed number of runs: fewer may miss a store.
     for (let seed = 1; seed <= 30; seed++) {
-      for (const plan of turn(shuffleLeaderScheduler.create({}), view, seed).plans) leaderTargets.add(plan.leader!)
-      const { plans } = turn(shuffleRegionScheduler.create({}), view, seed)
+      for (const plan of runOnce(shuffleLeaderScheduler.create({}), view, seed).plans) leaderTargets.add(plan.leader!)
+      const { plans } = runOnce(shuffleRegionScheduler.create({}), view, seed)
       for (const id of plans.flatMap(({ voters }) => voters)) if (id > 3) replicaTargets.add(id)
     }
     expect([...leaderTargets].sort()).toEqual([2, 3])
@@ -69,8 +69,10 @@ describe('shuffle-leader and shuffle-region', () => {
     const view = sampleView(4)
     placed(view, 10, ['', ''], '1 2 3')
     const sources = (roles: readonly string[]) => {
-      const plans = Array.from({ length: 30 }, (_, seed) => turn(shuffleRegionScheduler.create({ roles }), view, seed))
-      return [1, 2, 3].filter((id) => plans.some((verdict) => verdict.plans.some(({ voters }) => !voters.includes(id))))
+      const plans = Array.from({ length: 30 }, (_, seed) =>
+        runOnce(shuffleRegionScheduler.create({ roles }), view, seed),
+      )
+      return [1, 2, 3].filter((id) => plans.some((result) => result.plans.some(({ voters }) => !voters.includes(id))))
     }
     expect(sources(['leader'])).toEqual([1])
     expect(sources(['follower'])).toEqual([2, 3])
@@ -85,16 +87,16 @@ describe('label', () => {
     placed(view, 10, ['a', 'b'], '1 2 3')
     placed(view, 11, ['b', 'c'], '2 1 3')
     const scheduler = labelScheduler.create({})
-    expect(turn(scheduler, view).held).toBe('no store has a label with the property reject-leader')
+    expect(runOnce(scheduler, view).explanation).toBe('no store has a label with the property reject-leader')
     for (const id of [1, 2]) view.table.set(id, sampleStore(id, { isLeaderRejected: true }))
-    const moves = turn(scheduler, view).plans.map((plan) => `${plan.state.region.id} to ${plan.leader}`)
+    const moves = runOnce(scheduler, view).plans.map((plan) => `${plan.state.region.id} to ${plan.leader}`)
     expect(moves.sort()).toEqual(['10 to 3', '11 to 3'])
   })
 })
 
 describe('scatter-range', () => {
-  const asked = { range_name: 'orders', start_key: 'm', end_key: 'n' }
-  const create = () => scatterRangeScheduler.create(scatterRangeScheduler.change!({}, asked, sampleView(1)))
+  const requested = { range_name: 'orders', start_key: 'm', end_key: 'n' }
+  const create = () => scatterRangeScheduler.create(scatterRangeScheduler.change!({}, requested, sampleView(1)))
 
   it('balances one range and moves nothing outside it', () => {
     const view = sampleView(6)
@@ -105,9 +107,9 @@ describe('scatter-range', () => {
     const scheduler = create()
     let moveCount = 0
     for (let round = 0; round < 20; round++) {
-      const { plans } = turn(scheduler, view, round)
+      const { plans } = runOnce(scheduler, view, round)
       moveCount += plans.length
-      for (const plan of plans) carryOut(view, plan)
+      for (const plan of plans) execute(view, plan)
     }
     const inRange = view.regions.scan(new TextEncoder().encode('m'), new TextEncoder().encode('n'), 0)
     const counts = (stores: (id: number) => number) => [1, 2, 3, 4, 5, 6].map(stores)
@@ -119,17 +121,17 @@ describe('scatter-range', () => {
     // 45 replicas have to move. Leaders move with them or after them.
     expect(moveCount).toBeLessThanOrEqual(45 + 25)
     expect(view.regions.byId(55)?.region.peers.map(({ storeId }) => storeId)).toEqual([1, 2, 3])
-    expect(turn(scheduler, view).held).toBe('range orders is balanced')
+    expect(runOnce(scheduler, view).explanation).toBe('range orders is balanced')
   })
 
   it('plans new moves only after the previous ones have finished', () => {
     const view = sampleView(4)
     for (let index = 10; index < 40; index++) placed(view, index, [`m${index}`, `m${index + 1}`], '1 2 3')
     const scheduler = create()
-    const first = turn(scheduler, view).plans
+    const first = runOnce(scheduler, view).plans
     expect(first.length).toBe(16)
     for (const { state } of first) view.busyRegions.add(state.region.id)
-    expect(turn(scheduler, view)).toMatchObject({ plans: [], held: '16 moves are in flight' })
+    expect(runOnce(scheduler, view)).toMatchObject({ plans: [], explanation: '16 moves are in flight' })
   })
 
   it('requires a name and a range', () => {
@@ -137,9 +139,9 @@ describe('scatter-range', () => {
     expect(create().name).toBe('scatter-range-orders')
     for (const request of [
       {},
-      { ...asked, range_name: '' },
-      { ...asked, end_key: 'a' },
-      { ...asked, start_key: '%1' },
+      { ...requested, range_name: '' },
+      { ...requested, end_key: 'a' },
+      { ...requested, start_key: '%1' },
     ]) {
       expect(() => scatterRangeScheduler.create(scatterRangeScheduler.change!({}, request, view))).toThrow(
         InvalidSchedulerError,

@@ -1,7 +1,7 @@
 import { InProcessServers, InvalidArgumentError, inProcessRpc, noTelemetry } from '@stratakv/core'
 import { createMemoryDisk, createMemoryRaftLog } from '@stratakv/memory'
 import * as api from '@stratakv/pd-scheduler'
-import * as edge from '@stratakv/pd-scheduler/edge'
+import * as service from '@stratakv/pd-scheduler/service'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import {
@@ -57,13 +57,13 @@ it('rejects arguments of the wrong type and writes nothing', async () => {
   const [whole, k] = [region(2, wholeRange), key('k')]
   const range = { key: k, rangeEnd: k }
   await expectRejections(pd, {
-    announce: [['http://a']],
+    setClientUrls: [['http://a']],
     setClusterVersion: ['6.1.0'],
     bootstrap: [storeMeta(1), whole],
     allocateIds: [1],
     putStore: [storeMeta(2)],
     removeStore: [1, { force: true }],
-    reviveStore: [1],
+    cancelStoreRemoval: [1],
     setStoreLabels: [1, [{ key: 'a', value: 'b' }], { replace: true }],
     setStoreWeights: [1, { leader: 1, region: 1 }],
     setStoreLimit: [[1], 'add-peer', 1],
@@ -74,7 +74,7 @@ it('rejects arguments of the wrong type and writes nothing', async () => {
     reportResolvedTs: [1, 1n],
     regionHeartbeat: [report(whole)],
     openRegionHeartbeats: [1, () => {}],
-    forgetRegion: [2],
+    dropCachedRegion: [2],
     reportBuckets: [2, { version: 1, keys: [k] }],
     regionByKey: [k],
     regionBefore: [k],
@@ -83,7 +83,7 @@ it('rejects arguments of the wrong type and writes nothing', async () => {
     askSplit: [whole, 1],
     timestamps: [1],
     tryTimestamps: [1],
-    skipTimestamps: [1n],
+    advanceTimestamps: [1n],
     advanceTxnSafePoint: [1n],
     updateGcSafePoint: [1n, 'me'],
     updateServiceSafePoint: ['me', 1n, 1],
@@ -114,29 +114,29 @@ it('rejects arguments of the wrong type and writes nothing', async () => {
     create: [{ name: 'a', id: 1, config: { a: 'b' } }],
     setState: [1, 'disabled'],
     changeConfig: [0, new Map(), new Map()],
-    follow: [() => {}],
+    subscribe: [() => {}],
   })
   await expectRejections(pd.settings, { change: [{}], changeFor: [{}, 1] })
   await expectRejections(pd.rules, { change: [(set) => set] })
   await expectRejections(pd.regionLabels, { change: [[], ['a']], remove: ['a'] })
-  await expectRejections(pd.scheduler, {
+  await expectRejections(pd.coordinator, {
     checkNow: [[2]],
     scatter: [[2], 'a'],
     split: [2, 'use-keys', [k]],
-    place: [2, 'a', [1], 1, [2]],
+    relocate: [2, 'a', [1], 1, [2]],
     merge: [2, 3],
     cancel: [2],
   })
-  await expectRejections(pd.scheduler.schedulers, {
+  await expectRejections(pd.coordinator.schedulers, {
     add: ['a', {}],
     configure: ['a', {}],
     removeStore: ['a', 1],
     remove: ['a'],
     pause: ['a', 1],
   })
-  await expectRejections(pd.scheduler.checkers, { pause: ['merge', 1] })
+  await expectRejections(pd.coordinator.checkers, { pause: ['merge', 1] })
   await expect(pd.settings.change({ replicas: 1 } as never)).rejects.toMatchObject({ argument: 'changes.replicas' })
-  for (const entry of [...Object.values(edge), api.etcdRecords, api.readPlacementDriverRecords]) {
+  for (const entry of [...Object.values(service), api.etcdRecords, api.readPlacementDriverRecords]) {
     await expect((async () => entry({} as never, {} as never))()).rejects.toThrow(InvalidArgumentError)
   }
   expect(syncCount).toBe(0)
@@ -162,7 +162,7 @@ it.each([
     name: 'a',
     rewriteAfterBytes: 1,
     placement: {},
-    keyHeat: { columnMs: 1000 },
+    keyVisualizer: { columnMs: 1000 },
   }
   for (const options of [...mistyped(valid), { ...valid, dir: 'a' }, { ...valid, placement: { replicas: 1 } }]) {
     await expect(open(deps, options as never)).rejects.toThrow(InvalidArgumentError)

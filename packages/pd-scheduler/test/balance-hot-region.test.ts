@@ -11,7 +11,7 @@ import { region, report } from './sample-driver.ts'
 import { peersOf, type SampleView, sampleView } from './sample-view.ts'
 
 /** A region with traffic, in bytes and keys per second. The first peer is the leader. */
-interface Busy {
+interface RegionTraffic {
   readonly id: number
   peers: string
   readonly bytes: number
@@ -20,7 +20,11 @@ interface Busy {
 }
 
 /** Reports a region for one interval. */
-function note(view: SampleView, { id, peers, bytes, keys, kind = 'write' }: Busy, seconds = 60): void {
+function reportTraffic(
+  view: SampleView,
+  { id, peers, bytes, keys, kind = 'write' }: RegionTraffic,
+  seconds = 60,
+): void {
   const of = { ...region(id, [`k${id}`, `k${id + 1}`]), peers: peersOf(peers) }
   const [flow, none] = [
     [bytes * seconds, keys * seconds],
@@ -28,14 +32,17 @@ function note(view: SampleView, { id, peers, bytes, keys, kind = 'write' }: Busy
   ] as const
   const [[bytesWritten, keysWritten], [bytesRead, keysRead]] = kind === 'write' ? [flow, none] : [none, flow]
   const counters = { bytesWritten, keysWritten, bytesRead, keysRead }
-  view.flows.note(view.reported.report(report(of, { ...counters, intervalStart: 0, intervalEnd: seconds })).state)
+  view.flows.record(view.reported.report(report(of, { ...counters, intervalStart: 0, intervalEnd: seconds })).state)
 }
 
 /** Ten regions of which those in `busy` have traffic, reported `count` times. */
-function withTraffic(busy: readonly Busy[], storeCount = 3, count = 3): SampleView {
+function withTraffic(busy: readonly RegionTraffic[], storeCount = 3, count = 3): SampleView {
   const view = sampleView(storeCount)
-  const quiet = Array.from({ length: 10 }, (_, index): Busy => ({ id: 50 + index, peers: '1 2 3', bytes: 0, keys: 0 }))
-  for (let round = 0; round < count; round++) for (const each of [...quiet, ...busy]) note(view, each)
+  const quiet = Array.from(
+    { length: 10 },
+    (_, index): RegionTraffic => ({ id: 50 + index, peers: '1 2 3', bytes: 0, keys: 0 }),
+  )
+  for (let round = 0; round < count; round++) for (const each of [...quiet, ...busy]) reportTraffic(view, each)
   return view
 }
 
@@ -46,7 +53,7 @@ function peersAfter({ state, voters, leader }: OperatorPlan): string {
 }
 
 describe('region flows', () => {
-  const busy: Busy = { id: 10, peers: '1 2 3', bytes: 1e6, keys: 1000 }
+  const busy: RegionTraffic = { id: 10, peers: '1 2 3', bytes: 1e6, keys: 1000 }
 
   it('are summed per store, and follow a region that moves', () => {
     const view = withTraffic([busy, { id: 11, peers: '2 1 3', bytes: 5e5, keys: 100, kind: 'read' }])
@@ -56,9 +63,9 @@ describe('region flows', () => {
     expect(bytes('write', 'peer')).toEqual([1e6, 1e6, 1e6, 0])
     expect(bytes('read', 'peer')).toEqual([0, 5e5, 0, 0])
     // The report right after a move covers no time, and that is enough.
-    note(view, { ...busy, peers: '4 2 3', bytes: 0, keys: 0 }, 0)
+    reportTraffic(view, { ...busy, peers: '4 2 3', bytes: 0, keys: 0 }, 0)
     expect(bytes('write', 'leader')).toEqual([0, 0, 0, 1e6])
-    view.flows.forget(10)
+    view.flows.remove(10)
     expect(bytes('write', 'peer')).toEqual([0, 0, 0, 0])
   })
 
@@ -67,21 +74,21 @@ describe('region flows', () => {
     const isHot = () => view.flows.isHot(10, 3)
     expect(isHot()).toBe(false)
     // Ten seconds are too short for a measurement.
-    note(view, busy, 10)
+    reportTraffic(view, busy, 10)
     expect(isHot()).toBe(false)
-    note(view, busy)
+    reportTraffic(view, busy)
     expect(isHot()).toBe(true)
     const quiet = { ...busy, bytes: 0, keys: 0 }
-    note(view, quiet)
+    reportTraffic(view, quiet)
     expect(isHot()).toBe(true)
-    note(view, quiet)
+    reportTraffic(view, quiet)
     expect(isHot()).toBe(false)
   })
 
   it('make no region hot under uniform load', () => {
     const view = sampleView(3)
     for (let round = 0; round < 5; round++) {
-      for (let id = 10; id < 40; id++) note(view, { id, peers: '1 2 3', bytes: 1e6, keys: 1000 })
+      for (let id = 10; id < 40; id++) reportTraffic(view, { id, peers: '1 2 3', bytes: 1e6, keys: 1000 })
     }
     expect(view.flows.hot('write', 1)).toEqual([])
   })
@@ -89,17 +96,17 @@ describe('region flows', () => {
 
 describe('balance-hot-region', () => {
   /** Runs the scheduler until it plans nothing more, applying moves immediately. Returns the moves. */
-  function settle(view: SampleView, busy: readonly Busy[], random: SeededRandom): string[] {
+  function settle(view: SampleView, busy: readonly RegionTraffic[], random: SeededRandom): string[] {
     const scheduler = balanceHotRegionScheduler.create({})
     const moves: string[] = []
-    for (let turn = 0; turn < 200; turn++) {
+    for (let run = 0; run < 200; run++) {
       // The next run comes after the cooldown of a moved region.
-      const { plans } = scheduler.plan(view, { now: turn * 200_000, roomCount: 4, random })
+      const { plans } = scheduler.plan(view, { now: run * 200_000, freeSlots: 4, random })
       for (const plan of plans) {
         const moved = busy.find(({ id }) => id === plan.state.region.id)!
         moves.push(`${moved.id} ${plan.reason}`)
         moved.peers = peersAfter(plan)
-        note(view, moved, 0)
+        reportTraffic(view, moved, 0)
       }
     }
     return moves
@@ -109,7 +116,7 @@ describe('balance-hot-region', () => {
 
   it('spreads hot leaders and converges', async () => {
     await forSeeds(20, (_seed, random) => {
-      const busy = [10, 11, 12, 13, 14, 15].map((id): Busy => ({ id, peers: '1 2 3', bytes: 1e6, keys: 1000 }))
+      const busy = [10, 11, 12, 13, 14, 15].map((id): RegionTraffic => ({ id, peers: '1 2 3', bytes: 1e6, keys: 1000 }))
       const view = withTraffic(busy)
       const moves = settle(view, busy, random)
       expect([1, 2, 3].map((id) => Math.round(view.flows.load('write', 'leader', id).keys))).toEqual([2000, 2000, 2000])
@@ -120,7 +127,7 @@ describe('balance-hot-region', () => {
 
   it('moves replicas to stores that have little traffic', async () => {
     await forSeeds(20, (_seed, random) => {
-      const busy = [10, 11, 12, 13, 14, 15, 16, 17].map((id): Busy => {
+      const busy = [10, 11, 12, 13, 14, 15, 16, 17].map((id): RegionTraffic => {
         return { id, peers: id % 2 === 0 ? '1 2 3' : '2 3 1', bytes: 1e6 + id, keys: 1000 + id }
       })
       const view = withTraffic(busy, 6)
@@ -131,18 +138,18 @@ describe('balance-hot-region', () => {
   })
 
   it('moves the leaders of read-hot regions', () => {
-    const busy = [10, 11].map((id): Busy => ({ id, peers: '1 2 3', bytes: 1e6, keys: 1000, kind: 'read' }))
+    const busy = [10, 11].map((id): RegionTraffic => ({ id, peers: '1 2 3', bytes: 1e6, keys: 1000, kind: 'read' }))
     const view = withTraffic(busy)
     expect(settle(view, busy, seededRandom(1))).toEqual([expect.stringMatching(/transfer-hot-read-leader$/)])
   })
 
   it('applies a cooldown to a moved region, and counts moves in flight', () => {
-    const busy = [10, 11, 12].map((id): Busy => ({ id, peers: '1 2 3', bytes: 1e6, keys: 1000 }))
+    const busy = [10, 11, 12].map((id): RegionTraffic => ({ id, peers: '1 2 3', bytes: 1e6, keys: 1000 }))
     const view = withTraffic(busy)
     const scheduler = balanceHotRegionScheduler.create({})
     const ids: number[] = []
-    for (let turn = 0; turn < 10; turn++) {
-      const { plans } = scheduler.plan(view, { now: turn * 1000, roomCount: 4, random: seededRandom(turn) })
+    for (let run = 0; run < 10; run++) {
+      const { plans } = scheduler.plan(view, { now: run * 1000, freeSlots: 4, random: seededRandom(run) })
       for (const { state } of plans) {
         ids.push(state.region.id)
         view.busyRegions.add(state.region.id)
@@ -155,8 +162,8 @@ describe('balance-hot-region', () => {
   it('is the only balancer that moves hot regions', () => {
     const view = sampleView(4)
     for (let round = 0; round < 3; round++) {
-      for (let id = 50; id < 60; id++) note(view, { id, peers: '1 2 3', bytes: 0, keys: 0 })
-      note(view, { id: 10, peers: '1 2 3', bytes: 1e6, keys: 1000 })
+      for (let id = 50; id < 60; id++) reportTraffic(view, { id, peers: '1 2 3', bytes: 0, keys: 0 })
+      reportTraffic(view, { id: 10, peers: '1 2 3', bytes: 1e6, keys: 1000 })
     }
     for (let seed = 0; seed < 30; seed++) {
       expect(balanceRegions(view, seededRandom(seed))?.state.region.id).toBeGreaterThanOrEqual(50)
@@ -184,24 +191,24 @@ describe('balance-hot-region', () => {
 })
 
 describe('grant-hot-region and shuffle-hot-region', () => {
-  const busy = (): Busy[] => [{ id: 10, peers: '1 2 3', bytes: 1e6, keys: 1000 }]
+  const busy = (): RegionTraffic[] => [{ id: 10, peers: '1 2 3', bytes: 1e6, keys: 1000 }]
 
   it('keeps hot regions on chosen stores, and leaves the others alone', () => {
     const [hot] = busy()
     const view = withTraffic([hot!], 6)
-    const asked = { 'store-leader-id': '5', 'store-id': '4,5,6' }
+    const requested = { 'store-leader-id': '5', 'store-id': '4,5,6' }
     const { change, create } = grantHotRegionScheduler
-    const scheduler = create(change!({}, asked, view))
+    const scheduler = create(change!({}, requested, view))
     for (let now = 0; now < 10; now++) {
-      for (const plan of scheduler.plan(view, { now, roomCount: 4, random: seededRandom(1) }).plans) {
+      for (const plan of scheduler.plan(view, { now, freeSlots: 4, random: seededRandom(1) }).plans) {
         expect(plan.state.region.id).toBe(10)
         hot!.peers = peersAfter(plan)
-        note(view, hot!, 0)
+        reportTraffic(view, hot!, 0)
       }
     }
     expect(hot!.peers.split(' ').sort().join(' ')).toBe('4 5 6')
     expect(hot!.peers.startsWith('5')).toBe(true)
-    for (const request of [{}, { ...asked, 'store-leader-id': '1' }, { ...asked, 'store-id': 'all' }]) {
+    for (const request of [{}, { ...requested, 'store-leader-id': '1' }, { ...requested, 'store-id': 'all' }]) {
       expect(() => create(change!({}, request, view))).toThrow(InvalidSchedulerError)
     }
   })
@@ -210,8 +217,8 @@ describe('grant-hot-region and shuffle-hot-region', () => {
     const view = withTraffic(busy(), 5)
     const targets = new Set<number>()
     for (let seed = 0; seed < 30; seed++) {
-      const turn = { now: 0, roomCount: 1, random: seededRandom(seed) }
-      for (const { leader } of shuffleHotRegionScheduler.create({}).plan(view, turn).plans) targets.add(leader!)
+      const context = { now: 0, freeSlots: 1, random: seededRandom(seed) }
+      for (const { leader } of shuffleHotRegionScheduler.create({}).plan(view, context).plans) targets.add(leader!)
     }
     expect([...targets].sort()).toEqual([4, 5])
     expect(() => shuffleHotRegionScheduler.create({ limit: 0 })).toThrow(InvalidSchedulerError)

@@ -1,6 +1,6 @@
 import { forSeeds, type SeededRandom, seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import type { ClusterScheduler, SchedulerVerdict } from '../src/schedule/cluster-scheduler.ts'
+import type { ClusterScheduler, ScheduleResult } from '../src/schedule/cluster-scheduler.ts'
 import { noInfluence, type StoreInfluence } from '../src/schedule/cluster-view.ts'
 import { balanceLeaderScheduler } from '../src/schedule/schedulers/balance-leader.ts'
 import { leadersOf, type SampleView, sampleStore, sampleView, spread } from './sample-view.ts'
@@ -10,7 +10,7 @@ function running(view: SampleView, settings = {}, random: SeededRandom = seededR
   const scheduler: ClusterScheduler = balanceLeaderScheduler.create(settings)
   const influences = new Map<number, StoreInfluence>()
   view.influence = (id) => influences.get(id) ?? noInfluence
-  const underWay: { readonly id: number; readonly source: number; readonly target: number }[] = []
+  const inflight: { readonly id: number; readonly source: number; readonly target: number }[] = []
   const change = (id: number, leaderCount: number, leaderTransferCount: number) => {
     const known = view.influence(id)
     influences.set(id, {
@@ -21,26 +21,26 @@ function running(view: SampleView, settings = {}, random: SeededRandom = seededR
   }
   let now = 0
   return {
-    underWay,
+    inflight,
     moved: [] as number[],
-    turn(roomCount = Number.POSITIVE_INFINITY, ended?: number): SchedulerVerdict {
-      const verdict = scheduler.plan(view, {
-        ...{ now, random, roomCount },
-        ...(ended !== undefined && { ended: { isSuccess: true, tookMs: ended } }),
+    run(freeSlots = Number.POSITIVE_INFINITY, ended?: number): ScheduleResult {
+      const result = scheduler.plan(view, {
+        ...{ now, random, freeSlots },
+        ...(ended !== undefined && { finished: { isSuccess: true, durationMs: ended } }),
       })
-      for (const { state, leader } of verdict.plans) {
+      for (const { state, leader } of result.plans) {
         const [id, source, target] = [state.region.id, state.leader!.storeId, leader!]
-        underWay.push({ id, source, target })
+        inflight.push({ id, source, target })
         view.busyRegions.add(id)
         change(source, -1, 1)
         change(target, 1, 1)
       }
-      now += ended === undefined ? verdict.nextMs : 1
-      return verdict
+      now += ended === undefined ? result.nextRunMs : 1
+      return result
     },
     /** Finishes the oldest transfer. */
     end(): void {
-      const { id, source, target } = underWay.shift()!
+      const { id, source, target } = inflight.shift()!
       view.busyRegions.delete(id)
       view.lead(id, target)
       change(source, 1, -1)
@@ -51,7 +51,7 @@ function running(view: SampleView, settings = {}, random: SeededRandom = seededR
 }
 
 /** Store 1 leads half of the regions, store 2 the other half, and store 3 has just come back. */
-function returned(regionCount: number, placement: Parameters<typeof sampleView>[1] = {}): SampleView {
+function afterStoreRestart(regionCount: number, placement: Parameters<typeof sampleView>[1] = {}): SampleView {
   const view = sampleView(3, placement)
   spread(view, regionCount, (index) => ({ peers: '1 2 3', leader: 1 + (index % 2) }))
   return view
@@ -60,74 +60,74 @@ function returned(regionCount: number, placement: Parameters<typeof sampleView>[
 describe('adaptive leader balancing', () => {
   it('restores the leaders of a restarted store with few cluster scans, and moves no leader twice', async () => {
     await forSeeds(10, async (_seed, random) => {
-      const view = returned(600)
+      const view = afterStoreRestart(600)
       const scheduler = running(view, {}, random)
       let lookCount = 0
-      for (let verdict = scheduler.turn(); scheduler.underWay.length > 0; ) {
-        if (verdict.hasLooked) lookCount++
+      for (let result = scheduler.run(); scheduler.inflight.length > 0; ) {
+        if (result.hasScanned) lookCount++
         scheduler.end()
-        verdict = scheduler.turn(undefined, 20)
+        result = scheduler.run(undefined, 20)
       }
       expect(leadersOf(view)).toEqual([200, 200, 200])
       expect([scheduler.moved.length, new Set(scheduler.moved).size]).toEqual([200, 200])
       expect(lookCount).toBeLessThanOrEqual(5)
-      expect(scheduler.turn().held).toBe('the leaders are balanced')
+      expect(scheduler.run().explanation).toBe('the leaders are balanced')
     })
   })
 
   it('respects a limit and reports the pending moves', () => {
-    const view = returned(600)
+    const view = afterStoreRestart(600)
     const scheduler = running(view)
-    const verdict = scheduler.turn(4)
-    expect([verdict.plans.length, verdict.wantedCount]).toEqual([4, 200])
-    expect(scheduler.turn(1).plans.length).toBe(1)
+    const result = scheduler.run(4)
+    expect([result.plans.length, result.pendingMoves]).toEqual([4, 200])
+    expect(scheduler.run(1).plans.length).toBe(1)
   })
 
   it('runs more transfers at a time while they are quick', () => {
-    const scheduler = running(returned(3000))
-    expect(scheduler.turn().plans.length).toBe(8)
-    expect(scheduler.turn().held).toMatch(/at most 8 transfers at a time; 992 moves pending/)
+    const scheduler = running(afterStoreRestart(3000))
+    expect(scheduler.run().plans.length).toBe(8)
+    expect(scheduler.run().explanation).toMatch(/at most 8 transfers at a time; 992 moves pending/)
     for (let count = 0; count < 100; count++) {
       scheduler.end()
-      scheduler.turn(undefined, 20)
+      scheduler.run(undefined, 20)
     }
-    expect(scheduler.underWay.length).toBe(108)
+    expect(scheduler.inflight.length).toBe(108)
   })
 
   it('starts as soon as a store is back, however long it has been idle', () => {
-    const view = returned(600)
+    const view = afterStoreRestart(600)
     view.table.set(3, sampleStore(3, { state: 'Disconnected' }))
     // Store 1 has more leaders than store 2. None can move, because every region has a replica on the store that is
     // down.
     for (let id = 10; id < 60; id++) view.lead(id, 1)
     const scheduler = running(view)
-    for (let turn = 0; turn < 40; turn++) scheduler.turn()
+    for (let run = 0; run < 40; run++) scheduler.run()
     view.table.set(3, sampleStore(3))
-    expect(scheduler.turn().plans.length).toBe(8)
+    expect(scheduler.run().plans.length).toBe(8)
   })
 
   it('drops planned moves whose region or target has changed', () => {
-    const view = returned(600)
+    const view = afterStoreRestart(600)
     const scheduler = running(view)
-    scheduler.turn()
+    scheduler.run()
     view.table.set(3, sampleStore(3, { state: 'Disconnected' }))
     scheduler.end()
-    expect(scheduler.turn().plans).toEqual([])
+    expect(scheduler.run().plans).toEqual([])
     view.table.set(3, sampleStore(3))
     // Another scheduler, or elections, have balanced the stores.
     for (let id = 10; id < 610; id++) if (!view.busyRegions.has(id)) view.lead(id, 1 + (id % 3))
-    while (scheduler.underWay.length > 0) scheduler.end()
-    expect(scheduler.turn().plans.length).toBeLessThanOrEqual(8)
+    while (scheduler.inflight.length > 0) scheduler.end()
+    expect(scheduler.run().plans.length).toBeLessThanOrEqual(8)
   })
 
   it('does not report balance when no store can accept leaders', () => {
-    const view = returned(60)
+    const view = afterStoreRestart(60)
     for (const id of [1, 2, 3]) view.table.set(id, sampleStore(id, { isBusy: true }))
-    expect(running(view).turn()).toMatchObject({ plans: [], held: 'no store can accept leaders now' })
+    expect(running(view).run()).toMatchObject({ plans: [], explanation: 'no store can accept leaders now' })
   })
 
   it('throttles transfers while client latency is elevated, and reports it', () => {
-    const view = returned(3000)
+    const view = afterStoreRestart(3000)
     const scheduler = running(view)
     const report = (reportedAtMs: number, proposeWaitMs: number) => {
       for (const id of [1, 2]) view.table.set(id, sampleStore(id, { reportedAtMs, proposeWaitMs }))
@@ -135,23 +135,23 @@ describe('adaptive leader balancing', () => {
     const end = (count: number) => {
       for (let ended = 0; ended < count; ended++) {
         scheduler.end()
-        scheduler.turn(undefined, 20)
+        scheduler.run(undefined, 20)
       }
     }
     report(1000, 10)
-    scheduler.turn()
+    scheduler.run()
     end(100)
-    const quickCount = scheduler.underWay.length
+    const quickCount = scheduler.inflight.length
     // This heartbeat also covers the time before the first transfers.
     report(11_000, 80)
-    scheduler.turn()
-    expect(scheduler.turn().held).not.toMatch(/slow/)
+    scheduler.run()
+    expect(scheduler.run().explanation).not.toMatch(/slow/)
     end(100)
     report(21_000, 80)
-    scheduler.turn()
+    scheduler.run()
     end(quickCount)
-    expect(scheduler.underWay.length).toBeLessThan(quickCount / 2)
-    expect(scheduler.turn().held).toMatch(
+    expect(scheduler.inflight.length).toBeLessThan(quickCount / 2)
+    expect(scheduler.run().explanation).toMatch(
       /^store 1 has become slow \(its write wait is 80 ms, usually 1\d ms\), so at most \d+ transfers run at a time; \d+ moves pending$/,
     )
   })
@@ -161,14 +161,14 @@ describe('batched leader balancing as in PD 6.1', () => {
   const classic = { leaderBalance: 'tikv-6.1' } as const
 
   it('moves one batch per run, 10 ms apart, and backs off when idle', () => {
-    const view = returned(90, classic)
+    const view = afterStoreRestart(90, classic)
     const scheduler = running(view)
-    const first = scheduler.turn()
-    expect([first.plans.length, first.nextMs, first.isPaced]).toEqual([4, 10, true])
-    expect(new Set(scheduler.underWay.map(({ id }) => id)).size).toBe(4)
-    while (scheduler.turn().plans.length > 0) while (scheduler.underWay.length > 0) scheduler.end()
+    const first = scheduler.run()
+    expect([first.plans.length, first.nextRunMs, first.hasFixedInterval]).toEqual([4, 10, true])
+    expect(new Set(scheduler.inflight.map(({ id }) => id)).size).toBe(4)
+    while (scheduler.run().plans.length > 0) while (scheduler.inflight.length > 0) scheduler.end()
     expect(Math.max(...leadersOf(view)) - Math.min(...leadersOf(view))).toBeLessThanOrEqual(10)
-    const waits = Array.from({ length: 30 }, () => scheduler.turn().nextMs)
+    const waits = Array.from({ length: 30 }, () => scheduler.run().nextRunMs)
     expect(waits[1]! / waits[0]!).toBeCloseTo(1.3)
     expect(waits.at(-1)).toBe(5000)
   })
@@ -177,20 +177,20 @@ describe('batched leader balancing as in PD 6.1', () => {
     const view = sampleView(2, { ...classic, maxReplicas: 2 })
     spread(view, 30, (index) => ({ peers: '1 2', leader: index < 21 ? 1 : 2 }))
     const scheduler = running(view)
-    expect(scheduler.turn().plans.length).toBe(1)
-    expect(scheduler.turn().plans.length).toBe(0)
+    expect(scheduler.run().plans.length).toBe(1)
+    expect(scheduler.run().plans.length).toBe(0)
     scheduler.end()
-    expect([leadersOf(view), scheduler.turn().plans.length]).toEqual([[20, 10], 0])
+    expect([leadersOf(view), scheduler.run().plans.length]).toEqual([[20, 10], 0])
   })
 
   it('picks the most loaded store again after each planned move (6.1 does not re-sort the first position)', () => {
     const view = sampleView(4, { ...classic, maxReplicas: 4 })
     spread(view, 120, (index) => ({ peers: '1 2 3 4', leader: index < 50 ? 1 : index < 99 ? 2 : index < 119 ? 3 : 4 }))
     const scheduler = running(view, { batch: 4 })
-    scheduler.turn()
+    scheduler.run()
     const loads = leadersOf(view)
     // The first and the third move are for the store with the most leaders, the other two for the one with the fewest.
-    for (const [index, { source, target }] of scheduler.underWay.entries()) {
+    for (const [index, { source, target }] of scheduler.inflight.entries()) {
       if (index % 2 === 0) expect(loads[source - 1]).toBe(Math.max(...loads))
       else expect(loads[target - 1]).toBe(Math.min(...loads))
       loads[source - 1]!--
@@ -199,31 +199,33 @@ describe('batched leader balancing as in PD 6.1', () => {
   })
 
   it('never exceeds leader-schedule-limit (6.1 starts a whole batch as long as one is free)', () => {
-    expect(running(returned(90, classic)).turn(1).plans.length).toBe(1)
+    expect(running(afterStoreRestart(90, classic)).run(1).plans.length).toBe(1)
   })
 
   it('reports that scheduler-max-waiting-operator truncates the batch (6.1 does so silently)', () => {
-    const { plans, held } = running(returned(90, { ...classic, leaderScheduleLimit: 20 }), { batch: 10 }).turn()
+    const { plans, explanation } = running(afterStoreRestart(90, { ...classic, leaderScheduleLimit: 20 }), {
+      batch: 10,
+    }).run()
     expect(plans.length).toBe(5)
-    expect(held).toBe('scheduler-max-waiting-operator 5 truncates the batch of 10; 25 moves pending')
+    expect(explanation).toBe('scheduler-max-waiting-operator 5 truncates the batch of 10; 25 moves pending')
   })
 
   it('scales the size tolerance with the size and number of regions', () => {
     const view = sampleView(2, { ...classic, maxReplicas: 2, leaderSchedulePolicy: 'size' })
     spread(view, 10, (index) => ({ peers: '1 2', leader: index < 6 ? 1 : 2, sizeMiB: 100 }))
     // 600 and 400 MiB: each side may be off by the size of one region.
-    expect(running(view).turn().plans).toEqual([])
+    expect(running(view).run().plans).toEqual([])
     const uneven = sampleView(2, { ...classic, maxReplicas: 2, leaderSchedulePolicy: 'size' })
     spread(uneven, 10, (index) => ({ peers: '1 2', leader: index < 8 ? 1 : 2, sizeMiB: 100 }))
-    expect(running(uneven).turn().plans.length).toBe(2)
+    expect(running(uneven).run().plans.length).toBe(2)
   })
 })
 
 describe('balance-leader settings', () => {
   it('have PD defaults, also for a batch of 0 that an old version has saved', () => {
-    const shown = { ranges: [{ 'start-key': '', 'end-key': '' }], batch: 4 }
-    expect(balanceLeaderScheduler.create({}).settings).toEqual(shown)
-    expect(balanceLeaderScheduler.create({ batch: 0 }).settings).toEqual(shown)
+    const defaults = { ranges: [{ 'start-key': '', 'end-key': '' }], batch: 4 }
+    expect(balanceLeaderScheduler.create({}).settings).toEqual(defaults)
+    expect(balanceLeaderScheduler.create({ batch: 0 }).settings).toEqual(defaults)
   })
 
   it("are rejected with PD's error messages", () => {
@@ -239,11 +241,11 @@ describe('balance-leader settings', () => {
   })
 
   it('restrict the regions that are moved to ranges', () => {
-    const view = returned(90)
+    const view = afterStoreRestart(90)
     const text = (key: string) => Buffer.from(key).toString('base64')
     const ranges = [{ 'start-key': text('k100010'), 'end-key': text('k100012') }]
     const scheduler = running(view, { ranges })
-    scheduler.turn()
-    expect(scheduler.underWay.map(({ id }) => id).sort()).toEqual([20, 21])
+    scheduler.run()
+    expect(scheduler.inflight.map(({ id }) => id).sort()).toEqual([20, 21])
   })
 })

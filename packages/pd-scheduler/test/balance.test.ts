@@ -1,4 +1,4 @@
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { forSeeds, seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { balanceRegions } from '../src/schedule/balance.ts'
@@ -10,15 +10,15 @@ const range = (index: number, count: number) =>
 describe('balance', () => {
   it('converges from any start with the minimum number of moves, then stays idle', async () => {
     await forSeeds(150, (_seed, random) => {
-      const storeCount = 3 + below(random, 6)
-      const regionCount = 1 + below(random, 60)
+      const storeCount = 3 + randomBelow(random, 6)
+      const regionCount = 1 + randomBelow(random, 60)
       const view = sampleView(storeCount)
       for (let index = 0; index < regionCount; index++) {
         // The replicas are crowded on three stores, or spread over all.
-        const among = below(random, 2) === 0 ? 3 : storeCount
-        const first = below(random, among)
+        const among = randomBelow(random, 2) === 0 ? 3 : storeCount
+        const first = randomBelow(random, among)
         const on = [0, 1, 2].map((offset) => 1 + ((first + offset) % among))
-        placed(view, 10 + index, range(index, regionCount), on.join(' '), { sizeMiB: 1 + below(random, 90) })
+        placed(view, 10 + index, range(index, regionCount), on.join(' '), { sizeMiB: 1 + randomBelow(random, 90) })
       }
       const counts = () => view.stores.map(({ load }) => load.regionCount)
       const surplus = (of: readonly number[]) => {

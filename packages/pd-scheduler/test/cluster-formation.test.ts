@@ -53,7 +53,7 @@ describe('cluster formation', () => {
     const member = await c.start()
     await group.clock.advance(2000)
     expect(member.clusterId).toBeUndefined()
-    expect(member.waitsFor).toContain('only one cluster')
+    expect(member.waitingFor).toContain('only one cluster')
     await group.stop()
   })
 })

@@ -1,37 +1,37 @@
 import { describe, expect, it } from 'vitest'
 import { InvalidEtcdRequestError, PdLimitError } from '../src/errors.ts'
-import type { EtcdRangeAnswer } from '../src/etcd-kv.ts'
+import type { EtcdRangeResponse } from '../src/etcd-kv.ts'
 import { key, sampleDriver } from './sample-driver.ts'
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes)
 const one = (name: string) => ({ key: key(name), rangeEnd: key('') })
-const shown = ({ entries }: EtcdRangeAnswer) => entries.map((entry) => `${text(entry.key)}=${text(entry.value)}`)
+const format = ({ entries }: EtcdRangeResponse) => entries.map((entry) => `${text(entry.key)}=${text(entry.value)}`)
 
 describe('etcd keys', () => {
   it('keep their revisions across a restart', async () => {
-    const made = await sampleDriver()
-    expect(made.pd.etcd.revision).toBe(1)
-    expect(await made.pd.etcd.put(key('a'), key('1'))).toBe(undefined)
-    await made.pd.etcd.put(key('b'), key('2'))
-    expect(text((await made.pd.etcd.put(key('a'), key('3')))!.value)).toBe('1')
-    await made.reopen()
-    expect(made.pd.etcd.revision).toBe(4)
-    expect(made.pd.etcd.range(one('a'), 0).entries[0]).toEqual({
+    const fixture = await sampleDriver()
+    expect(fixture.pd.etcd.revision).toBe(1)
+    expect(await fixture.pd.etcd.put(key('a'), key('1'))).toBe(undefined)
+    await fixture.pd.etcd.put(key('b'), key('2'))
+    expect(text((await fixture.pd.etcd.put(key('a'), key('3')))!.value)).toBe('1')
+    await fixture.reopen()
+    expect(fixture.pd.etcd.revision).toBe(4)
+    expect(fixture.pd.etcd.range(one('a'), 0).entries[0]).toEqual({
       key: key('a'),
       value: key('3'),
       createRevision: 2,
       modRevision: 4,
       version: 2,
     })
-    await made.pd.close()
+    await fixture.pd.close()
   })
 
   it('are found by range, in order, up to a limit', async () => {
     const { pd } = await sampleDriver()
     for (const name of ['c', 'a', 'ab', 'b']) await pd.etcd.put(key(name), key(name))
-    expect(shown(pd.etcd.range({ key: key('a'), rangeEnd: key('b') }, 0))).toEqual(['a=a', 'ab=ab'])
+    expect(format(pd.etcd.range({ key: key('a'), rangeEnd: key('b') }, 0))).toEqual(['a=a', 'ab=ab'])
     const all = pd.etcd.range({ key: key('ab'), rangeEnd: Uint8Array.of(0) }, 2)
-    expect([shown(all), all.count]).toEqual([['ab=ab', 'b=b'], 3])
+    expect([format(all), all.count]).toEqual([['ab=ab', 'b=b'], 3])
     expect((await pd.etcd.delete({ key: key('a'), rangeEnd: key('b') })).length).toBe(2)
     expect(pd.etcd.range({ key: key('a'), rangeEnd: Uint8Array.of(0) }, 0).count).toBe(2)
     const { revision } = pd.etcd
@@ -50,8 +50,8 @@ describe('etcd keys', () => {
       })
     const outcomes = await Promise.all([create(), create(), create()])
     expect(outcomes.map(({ succeeded }) => succeeded)).toEqual([true, false, false])
-    const answer = outcomes[1]!.answers[0]!
-    expect(answer.kind === 'range' && shown(answer)).toEqual(['lock=mine'])
+    const response = outcomes[1]!.responses[0]!
+    expect(response.kind === 'range' && format(response)).toEqual(['lock=mine'])
     const valueIs = (value: string, result: 'equal' | 'greater' | 'less' | 'not-equal') =>
       pd.etcd.transact({
         comparisons: [{ key: key('lock'), result, target: { field: 'value', value: key(value) } }],
@@ -68,7 +68,7 @@ describe('etcd keys', () => {
   it('let a transaction read its own writes, under one revision', async () => {
     const { pd } = await sampleDriver()
     await pd.etcd.put(key('a'), key('old'))
-    const { answers, revision } = await pd.etcd.transact({
+    const { responses, revision } = await pd.etcd.transact({
       comparisons: [],
       success: [
         { kind: 'put', key: key('b'), value: key('1') },
@@ -77,8 +77,8 @@ describe('etcd keys', () => {
       ],
       failure: [],
     })
-    const range = answers[2]!
-    expect(range.kind === 'range' && shown(range)).toEqual(['b=1'])
+    const range = responses[2]!
+    expect(range.kind === 'range' && format(range)).toEqual(['b=1'])
     expect(pd.etcd.range(one('b'), 0).entries[0]?.modRevision).toBe(revision)
     expect(pd.etcd.range(one('a'), 0).count).toBe(0)
     await pd.close()

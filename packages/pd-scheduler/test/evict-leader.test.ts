@@ -12,9 +12,9 @@ function evicting(view: SampleView, ...ids: number[]): SchedulerSettings {
   return ids.reduce<SchedulerSettings>((settings, id) => change!(settings, { store_id: id }, view), {})
 }
 
-function planned(view: SampleView, settings: SchedulerSettings, roomCount = 64) {
-  const verdict = create(settings).plan(view, { now: 0, roomCount, random: seededRandom(1) })
-  return { ...verdict, moves: verdict.plans.map(({ state, leader }) => `${state.region.id} to ${leader}`).sort() }
+function planned(view: SampleView, settings: SchedulerSettings, freeSlots = 64) {
+  const result = create(settings).plan(view, { now: 0, freeSlots, random: seededRandom(1) })
+  return { ...result, moves: result.plans.map(({ state, leader }) => `${state.region.id} to ${leader}`).sort() }
 }
 
 describe('evict-leader', () => {
@@ -22,11 +22,11 @@ describe('evict-leader', () => {
     const view = sampleView(3)
     for (let index = 0; index < 10; index++) placed(view, 10 + index, [`k${index + 10}`, `k${index + 11}`], '1 2 3')
     placed(view, 30, ['m', 'n'], '2 1 3')
-    const { plans, wantedCount, held } = planned(view, evicting(view, 1))
+    const { plans, pendingMoves, explanation } = planned(view, evicting(view, 1))
     const gained = (id: number) => plans.filter(({ leader }) => leader === id).length
     // Store 2 leads one region already, so it gets one or none fewer than store 3.
     expect([gained(2), gained(3)]).toEqual([5, 5])
-    expect([wantedCount, held]).toEqual([10, undefined])
+    expect([pendingMoves, explanation]).toEqual([10, undefined])
   })
 
   it('chooses only caught-up replicas on eligible stores, and reports what blocks the rest', () => {
@@ -38,9 +38,9 @@ describe('evict-leader', () => {
     placed(view, 13, ['d', 'e'], '1 4')
     placed(view, 14, ['e', 'f'], '1 2 3')
     view.busyRegions.add(14)
-    const { moves, held } = planned(view, evicting(view, 1))
+    const { moves, explanation } = planned(view, evicting(view, 1))
     expect(moves).toEqual(['10 to 3'])
-    expect(held?.split('; ').sort()).toEqual([
+    expect(explanation?.split('; ').sort()).toEqual([
       '1 region already has a running operator',
       '1 region has no follower on a store that can accept leaders',
       '2 regions have no other replica that has caught up',
@@ -49,7 +49,7 @@ describe('evict-leader', () => {
 
   it('uses a flapping store only as a last resort', () => {
     const view = sampleView(4)
-    view.table.set(2, sampleStore(2, { isSteady: false }))
+    view.table.set(2, sampleStore(2, { isStable: false }))
     placed(view, 10, ['a', 'b'], '1 2 3')
     placed(view, 11, ['b', 'c'], '1 2')
     expect(planned(view, evicting(view, 1)).moves).toEqual(['10 to 3', '11 to 2'])
@@ -58,8 +58,11 @@ describe('evict-leader', () => {
   it('reports when a store has no leader left', () => {
     const view = sampleView(3)
     placed(view, 10, ['', ''], '2 1 3')
-    expect(planned(view, evicting(view, 1))).toMatchObject({ held: 'store 1 has no leader left', wantedCount: 0 })
-    expect(planned(view, evicting(view, 3, 1)).held).toBe('stores 1, 3 have no leader left')
+    expect(planned(view, evicting(view, 1))).toMatchObject({
+      explanation: 'store 1 has no leader left',
+      pendingMoves: 0,
+    })
+    expect(planned(view, evicting(view, 3, 1)).explanation).toBe('stores 1, 3 have no leader left')
   })
 
   it('keeps one scheduler for several stores', () => {
@@ -89,11 +92,11 @@ describe('evict-leader', () => {
     // A transfer takes 20 ms, and then the new leader reports.
     const transferMs = 20
     for (const id of [1, 2, 3]) {
-      pd.openRegionHeartbeats(id, ({ regionId, order }) => {
-        if (order.type !== 'transfer-leader') return
+      pd.openRegionHeartbeats(id, ({ regionId, step }) => {
+        if (step.type !== 'transfer-leader') return
         clock.after(transferMs, () => {
-          leaders.set(regionId, order.peer.storeId)
-          pd.reportRegion(report(regions.get(regionId)!, { leader: order.peer, term: 9 }))
+          leaders.set(regionId, step.peer.storeId)
+          pd.reportRegion(report(regions.get(regionId)!, { leader: step.peer, term: 9 }))
         })
       })
     }
@@ -105,7 +108,7 @@ describe('evict-leader', () => {
     }
     const led = (id: number) => [...leaders.values()].filter((storeId) => storeId === id).length
     expect(led(1)).toBe(1000)
-    await pd.scheduler.schedulers.add('evict-leader-scheduler', { store_id: 1 })
+    await pd.coordinator.schedulers.add('evict-leader-scheduler', { store_id: 1 })
     await clock.advance(1500)
     expect([led(1), led(2), led(3)]).toEqual([0, 1500, 1500])
     // An election can bring a leader back. It is evicted again.

@@ -1,10 +1,10 @@
-import { below, compareBytes, type Region, seededRandom } from '@stratakv/core'
+import { compareBytes, type Region, randomBelow, seededRandom } from '@stratakv/core'
 import { expect, it } from 'vitest'
-import { ReportedRegions } from '../src/reported-regions.ts'
+import { RegionsInfo } from '../src/regions-info.ts'
 import { key, region, report } from './sample-driver.ts'
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes)
-const all = (reported: ReportedRegions) =>
+const all = (reported: RegionsInfo) =>
   reported.routes
     .scan(key(''), key(''), 0)
     .map(({ region: { id, startKey, endKey } }) => `${id}[${text(startKey)},${text(endKey)})`)
@@ -17,7 +17,7 @@ it.each([
   { first: left, second: right, between: ['3[a,m)', '2[m,z)'] },
   { first: right, second: left, between: ['2[a,m)', '2[m,z)'] },
 ])('a split leaves no key without a region, whichever half reports first', ({ first, second, between }) => {
-  const reported = new ReportedRegions()
+  const reported = new RegionsInfo()
   reported.report(report(before))
   reported.report(report(first))
   expect(all(reported)).toEqual(between)
@@ -35,16 +35,16 @@ it.each([
 it('every key that ever had a region has one, through any splits and merges', () => {
   const random = seededRandom(1)
   const letters = 'abcdefghijklmnopqrstuvwxyz'
-  const reported = new ReportedRegions()
+  const reported = new RegionsInfo()
   let regions: Region[] = [region(1, ['', ''], { version: 1, confVer: 1 })]
   let nextId = 2
   reported.report(report(regions[0]!))
   for (let round = 0; round < 2000; round++) {
-    const index = below(random, regions.length)
+    const index = randomBelow(random, regions.length)
     const old = regions[index]!
     const version = old.epoch.version + 1
     const next = regions[index + 1]
-    const boundary = key(letters[below(random, letters.length)]!)
+    const boundary = key(letters[randomBelow(random, letters.length)]!)
     const isInside =
       compareBytes(old.startKey, boundary) < 0 && (old.endKey.length === 0 || compareBytes(boundary, old.endKey) < 0)
     if (isInside) {
@@ -60,7 +60,7 @@ it('every key that ever had a region has one, through any splits and merges', ()
     }
     // Any leader reports, often long after its region has changed.
     try {
-      reported.report(report(regions[below(random, regions.length)]!))
+      reported.report(report(regions[randomBelow(random, regions.length)]!))
     } catch {}
     const found = reported.routes.scan(key(''), key(''), 0).map((state) => state.region)
     expect([found[0]!.startKey, found.at(-1)!.endKey]).toEqual([key(''), key('')])

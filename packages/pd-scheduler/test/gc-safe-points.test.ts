@@ -4,9 +4,9 @@ import { neverExpires, savedSafePointKey } from '../src/gc-safe-points.ts'
 import { bootstrap, key, sampleDriver } from './sample-driver.ts'
 
 async function sample() {
-  const made = await sampleDriver()
-  await bootstrap(made.pd)
-  return made
+  const fixture = await sampleDriver()
+  await bootstrap(fixture.pd)
+  return fixture
 }
 
 it('rejects safe points in the future, which could never be lowered again', async () => {
@@ -48,21 +48,21 @@ describe('service safe points', () => {
   })
 
   it('expire after their TTL, even if it elapsed while PD was down', async () => {
-    const made = await sample()
-    const { clock } = made
-    await made.pd.gc.updateService('gc_worker', 10n, neverExpires)
-    const { lowest } = await made.pd.gc.updateService('a', 10n, 60n)
+    const fixture = await sample()
+    const { clock } = fixture
+    await fixture.pd.gc.updateService('gc_worker', 10n, neverExpires)
+    const { lowest } = await fixture.pd.gc.updateService('a', 10n, 60n)
     expect(lowest.serviceId).toBe('a')
-    await made.pd.gc.updateService('gc_worker', 20n, neverExpires)
+    await fixture.pd.gc.updateService('gc_worker', 20n, neverExpires)
     await clock.advance(59_000)
-    expect((await made.pd.gc.updateService('b', 30n, 1n)).ttlSeconds <= 1n).toBe(true)
-    await made.reopen()
-    expect(made.pd.gc.services().map(({ serviceId }) => serviceId)).toEqual(['a', 'b', 'gc_worker'])
+    expect((await fixture.pd.gc.updateService('b', 30n, 1n)).ttlSeconds <= 1n).toBe(true)
+    await fixture.reopen()
+    expect(fixture.pd.gc.services().map(({ serviceId }) => serviceId)).toEqual(['a', 'b', 'gc_worker'])
     await clock.advance(3_000)
-    await made.reopen()
-    expect(made.pd.gc.services().map(({ serviceId }) => serviceId)).toEqual(['gc_worker'])
-    expect((await made.pd.gc.updateService('c', 20n, 1n)).lowest.safePoint).toBe(20n)
-    await made.pd.close()
+    await fixture.reopen()
+    expect(fixture.pd.gc.services().map(({ serviceId }) => serviceId)).toEqual(['gc_worker'])
+    expect((await fixture.pd.gc.updateService('c', 20n, 1n)).lowest.safePoint).toBe(20n)
+    await fixture.pd.close()
   })
 
   it('are removed by a TTL of zero', async () => {
@@ -110,21 +110,21 @@ describe('GC states', () => {
   })
 
   it('share their state with the older API in both directions', async () => {
-    const made = await sample()
-    const { gc } = made.pd
+    const fixture = await sample()
+    const { gc } = fixture.pd
     await gc.updateService('gc_worker', 5n, neverExpires)
     await gc.updateService('log-backup', 40n, 100n)
     expect(gc.state().barriers.map(({ id, timestamp }) => [id, timestamp])).toEqual([['log-backup', 40n]])
     expect((await gc.advanceTxnSafePoint(99n)).newTxnSafePoint).toBe(40n)
-    expect(new TextDecoder().decode(made.pd.etcd.get(savedSafePointKey))).toBe('40')
-    await made.pd.etcd.put(savedSafePointKey, key('77'))
+    expect(new TextDecoder().decode(fixture.pd.etcd.get(savedSafePointKey))).toBe('40')
+    await fixture.pd.etcd.put(savedSafePointKey, key('77'))
     expect(gc.state().txnSafePoint).toBe(77n)
     await gc.updateGcSafePoint(60n)
     expect(gc.state().gcSafePoint).toBe(60n)
-    await made.reopen()
-    expect(made.pd.gc.state()).toMatchObject({ txnSafePoint: 77n, gcSafePoint: 60n })
+    await fixture.reopen()
+    expect(fixture.pd.gc.state()).toMatchObject({ txnSafePoint: 77n, gcSafePoint: 60n })
     // A barrier below the safe point neither moves it backward nor lets it advance.
-    expect((await made.pd.gc.advanceTxnSafePoint(99n)).newTxnSafePoint).toBe(77n)
-    await made.pd.close()
+    expect((await fixture.pd.gc.advanceTxnSafePoint(99n)).newTxnSafePoint).toBe(77n)
+    await fixture.pd.close()
   })
 })

@@ -15,7 +15,7 @@ async function openEngine(disk: MemoryDisk): Promise<RaftLogEngine> {
   return openRaftEngine({ fileSystem: disk, clock }, { directory: 'raft' })
 }
 
-const neverAsked = (): Snapshot => {
+const unexpectedSnapshot = (): Snapshot => {
   throw new Error('unexpected snapshot request')
 }
 
@@ -46,11 +46,11 @@ describe('member Raft log', () => {
   it('writes no later entries after a write has failed', async () => {
     const engine = await openEngine(createMemoryDisk({ random: seededRandom(1) }))
     await GroupLog.create(engine, firstProgress([7]))
-    const log = await GroupLog.open(engine, progressAt(1, 1), neverAsked)
+    const log = await GroupLog.open(engine, progressAt(1, 1), unexpectedSnapshot)
     vi.spyOn(engine, 'write').mockRejectedValueOnce(new Error('disk full'))
     await Promise.allSettled([log.write(written(2, 2, 3)), log.write(written(2, 4, 5))])
     await expect(log.write(written(2, 6, 6))).rejects.toThrow('disk full')
-    expect((await GroupLog.open(engine, progressAt(1, 1), neverAsked)).storage.lastIndex()).toBe(1)
+    expect((await GroupLog.open(engine, progressAt(1, 1), unexpectedSnapshot)).storage.lastIndex()).toBe(1)
   })
 
   it('recovers to the old log or the snapshot after a crash during a snapshot restore', async () => {
@@ -58,7 +58,7 @@ describe('member Raft log', () => {
     const disk = createMemoryDisk({ random: seededRandom(2) })
     const engine = await openEngine(disk)
     await GroupLog.create(engine, firstProgress([7]))
-    const log = await GroupLog.open(engine, progressAt(1, 1), neverAsked)
+    const log = await GroupLog.open(engine, progressAt(1, 1), unexpectedSnapshot)
     await log.write(written(2, 2, 9))
     const cuts: { readonly disk: MemoryDisk; readonly progress: GroupProgress }[] = []
     let progress = progressAt(4, 2)
@@ -74,7 +74,7 @@ describe('member Raft log', () => {
     const ends = new Set<number>()
     for (const cut of cuts) {
       const reopened = await openEngine(cut.disk)
-      const { storage } = await GroupLog.open(reopened, cut.progress, neverAsked)
+      const { storage } = await GroupLog.open(reopened, cut.progress, unexpectedSnapshot)
       // Either the old log, or a state that is consistent with the snapshot.
       if (cut.progress.index === 4) expect([storage.lastIndex(), storage.term(9)]).toEqual([9, 2])
       else expect(storage.term(6)).toBe(3)
@@ -88,22 +88,26 @@ describe('member Raft log', () => {
   it('fails to open if applied entries are missing, or the metadata is older than the log', async () => {
     const disk = createMemoryDisk({ random: seededRandom(3) })
     const engine = await openEngine(disk)
-    await expect(GroupLog.open(engine, progressAt(5, 2), neverAsked)).rejects.toThrow(MemberLogError)
+    await expect(GroupLog.open(engine, progressAt(5, 2), unexpectedSnapshot)).rejects.toThrow(MemberLogError)
     await GroupLog.create(engine, firstProgress([7]))
-    const log = await GroupLog.open(engine, progressAt(1, 1), neverAsked)
+    const log = await GroupLog.open(engine, progressAt(1, 1), unexpectedSnapshot)
     await log.write(written(2, 2, 9))
     await log.compact(5)
-    await expect(GroupLog.open(engine, progressAt(10, 2), neverAsked)).rejects.toThrow(/entries 6 to 9.*applied 10/)
-    await expect(GroupLog.open(engine, progressAt(3, 2), neverAsked)).rejects.toThrow(/applied 3/)
-    await expect(GroupLog.open(engine, progressAt(7, 1), neverAsked)).rejects.toThrow(/entry 7 has term 2/)
-    expect((await GroupLog.open(engine, progressAt(7, 2), neverAsked)).storage.firstIndex()).toBe(6)
+    await expect(GroupLog.open(engine, progressAt(10, 2), unexpectedSnapshot)).rejects.toThrow(
+      /entries 6 to 9.*applied index of the metadata is 10/,
+    )
+    await expect(GroupLog.open(engine, progressAt(3, 2), unexpectedSnapshot)).rejects.toThrow(
+      /applied index of the metadata is 3/,
+    )
+    await expect(GroupLog.open(engine, progressAt(7, 1), unexpectedSnapshot)).rejects.toThrow(/entry 7 has term 2/)
+    expect((await GroupLog.open(engine, progressAt(7, 2), unexpectedSnapshot)).storage.firstIndex()).toBe(6)
     await engine.close()
   })
 
   it('is discarded if group creation was interrupted', async () => {
     const engine = await openEngine(createMemoryDisk({ random: seededRandom(4) }))
     await GroupLog.create(engine, firstProgress([7]))
-    const log = await GroupLog.open(engine, noProgress, neverAsked)
+    const log = await GroupLog.open(engine, noProgress, unexpectedSnapshot)
     expect(log.storage.lastIndex()).toBe(0)
     await engine.close()
   })

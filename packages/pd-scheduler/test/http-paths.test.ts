@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
-import { pdRoutes } from '../src/edge/http.ts'
+import { pdRoutes } from '../src/service/http.ts'
 import { sampleDriver } from './sample-driver.ts'
 
 const pagePath = fileURLToPath(new URL('../../../docs/compat.md', import.meta.url))
-const heading = '### Paths of the placement driver\n\n'
+const heading = '### PD paths\n\n'
 
 // `vitest -u` regenerates the table.
 it('docs/compat.md lists every HTTP path with its methods', async () => {

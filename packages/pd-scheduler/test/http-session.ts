@@ -1,5 +1,5 @@
 import type { Peer, RegionHeartbeats, RegionOperator, StoreLabel } from '@stratakv/core'
-import { pdHttp } from '@stratakv/pd-scheduler/edge'
+import { pdHttp } from '@stratakv/pd-scheduler/service'
 import type { ScenarioArgument, ScenarioCommand } from '@stratakv/testkit'
 import { region, report, sampleDriver, stats, storeMeta } from './sample-driver.ts'
 
@@ -20,19 +20,19 @@ export async function openHttpSession(): Promise<HttpSession> {
   const sample = await sampleDriver()
   const { clock } = sample
   const listening = new Map<number, RegionHeartbeats>()
-  let orders: string[] = []
+  let commandsSent: string[] = []
 
   const listen = (storeId: number) => {
-    const heard = (order: RegionOperator) =>
-      orders.push(`store ${storeId}: region ${order.regionId}: ${orderText(order)}`)
-    listening.set(storeId, sample.pd.openRegionHeartbeats(storeId, heard))
+    const onOperator = (operator: RegionOperator) =>
+      commandsSent.push(`store ${storeId}: region ${operator.regionId}: ${formatCommand(operator)}`)
+    listening.set(storeId, sample.pd.openRegionHeartbeats(storeId, onOperator))
   }
 
   const request = async ({ name: method, arguments: [target], input }: ScenarioCommand) => {
     const { pathname, searchParams, search } = new URL(textOf(target), 'http://pd')
-    const asked = async () => pdHttp(sample.pd)({ method, path: pathname, query: searchParams, search, body: input })
-    const answer = await clock.settle(asked(), maxRequestMs)
-    return answer === undefined ? 'not handled' : `${answer.status}\n${answer.body}`
+    const send = async () => pdHttp(sample.pd)({ method, path: pathname, query: searchParams, search, body: input })
+    const response = await clock.settle(send(), maxRequestMs)
+    return response === undefined ? 'not handled' : `${response.status}\n${response.body}`
   }
 
   const commands: Readonly<Record<string, (command: ScenarioCommand) => string | Promise<string>>> = {
@@ -57,11 +57,11 @@ export async function openHttpSession(): Promise<HttpSession> {
     async heartbeat(command) {
       const [id, ...rest] = command.arguments
       const given = fieldsOf(rest)
-      const usual = stats(numberOf(id))
+      const defaults = stats(numberOf(id))
       await sample.pd.reportStore({
-        ...usual,
-        capacityBytes: given.mebibytes('capacity-mib') ?? usual.capacityBytes,
-        availableBytes: given.mebibytes('available-mib') ?? usual.availableBytes,
+        ...defaults,
+        capacityBytes: given.mebibytes('capacity-mib') ?? defaults.capacityBytes,
+        availableBytes: given.mebibytes('available-mib') ?? defaults.availableBytes,
         isBusy: given.text('busy') === 'true',
         slowScore: given.number('slow-score') ?? 1,
         bytesWritten: given.number('bytes-written') ?? 0,
@@ -110,10 +110,10 @@ export async function openHttpSession(): Promise<HttpSession> {
       for (const id of command.arguments) listen(numberOf(id))
       return ''
     },
-    orders() {
-      const told = orders.join('\n')
-      orders = []
-      return told
+    steps() {
+      const output = commandsSent.join('\n')
+      commandsSent = []
+      return output
     },
     async advance({ arguments: [span] }) {
       await clock.advance(millisecondsOf(textOf(span)))
@@ -130,9 +130,9 @@ export async function openHttpSession(): Promise<HttpSession> {
 
   return {
     async run(command) {
-      const carryOut = commands[command.name]
-      if (carryOut === undefined) throw new Error(`there is no command ${command.name}`)
-      const printed = await carryOut(command)
+      const execute = commands[command.name]
+      if (execute === undefined) throw new Error(`there is no command ${command.name}`)
+      const printed = await execute(command)
       // Let work that the command started, such as an operator waiting for an id, finish before the next command.
       await clock.advance(0)
       return printed
@@ -150,10 +150,10 @@ function textOf(argument: ScenarioArgument | undefined): string {
 }
 
 function numberOf(argument: ScenarioArgument | undefined): number {
-  return wholeNumber(textOf(argument))
+  return parseInteger(textOf(argument))
 }
 
-function wholeNumber(text: string): number {
+function parseInteger(text: string): number {
   if (!/^\d+$/.test(text)) throw new Error(`${text} is not an integer`)
   return Number(text)
 }
@@ -162,12 +162,12 @@ function fieldsOf(given: readonly ScenarioArgument[]) {
   const text = (name: string) => given.find(({ key }) => key === name)?.values[0]
   const number = (name: string) => {
     const value = text(name)
-    return value === undefined ? undefined : wholeNumber(value)
+    return value === undefined ? undefined : parseInteger(value)
   }
   return {
     text,
     number,
-    numbers: (name: string) => (given.find(({ key }) => key === name)?.values ?? []).map(wholeNumber),
+    numbers: (name: string) => (given.find(({ key }) => key === name)?.values ?? []).map(parseInteger),
     mebibytes: (name: string) => {
       const value = number(name)
       return value === undefined ? undefined : value * 2 ** 20
@@ -183,6 +183,6 @@ function millisecondsOf(text: string): number {
   return Number(count) * unitMs[unit as keyof typeof unitMs]
 }
 
-function orderText({ order }: RegionOperator): string {
-  return JSON.stringify(order, (_key, value) => (value instanceof Uint8Array ? new TextDecoder().decode(value) : value))
+function formatCommand({ step }: RegionOperator): string {
+  return JSON.stringify(step, (_key, value) => (value instanceof Uint8Array ? new TextDecoder().decode(value) : value))
 }

@@ -1,27 +1,27 @@
-import { pdHttp } from '@stratakv/pd-scheduler/edge'
+import { pdHttp } from '@stratakv/pd-scheduler/service'
 import { describe, expect, it } from 'vitest'
-import { byteSize } from '../src/edge/http-forms.ts'
-import { jsonText } from '../src/edge/json-text.ts'
-import { goDuration } from '../src/go-duration.ts'
+import { formatGoDuration } from '../src/go-duration.ts'
+import { formatByteSize } from '../src/service/http-json.ts'
+import { formatJson } from '../src/service/json-format.ts'
 import { bootstrap, region, report, sampleDriver, storeMeta } from './sample-driver.ts'
 
 async function sample(options: { bootstrapped: boolean } = { bootstrapped: true }) {
-  const made = await sampleDriver()
-  if (options.bootstrapped) await bootstrap(made.pd)
-  const handle = pdHttp(made.pd)
-  const ask = async (target: string, method = 'GET') => {
+  const fixture = await sampleDriver()
+  if (options.bootstrapped) await bootstrap(fixture.pd)
+  const handle = pdHttp(fixture.pd)
+  const send = async (target: string, method = 'GET') => {
     const { pathname, searchParams } = new URL(target, 'http://pd')
     return handle({ method, path: pathname, query: searchParams, body: '' })
   }
   return {
-    ...made,
-    ask,
+    ...fixture,
+    send,
     get: async (target: string) => {
-      const answer = await ask(`/pd/api/v1${target}`)
-      expect([target, answer?.status]).toEqual([target, 200])
-      return JSON.parse(String(answer!.body))
+      const response = await send(`/pd/api/v1${target}`)
+      expect([target, response?.status]).toEqual([target, 200])
+      return JSON.parse(String(response!.body))
     },
-    status: async (target: string, method?: string) => (await ask(target, method))?.status,
+    status: async (target: string, method?: string) => (await send(target, method))?.status,
   }
 }
 
@@ -38,8 +38,8 @@ describe('HTTP routes', () => {
   })
 
   it('serve member info before bootstrap, and cluster info only after it', async () => {
-    const { pd, ask, get, status } = await sample({ bootstrapped: false })
-    const members = (await ask('/pd/api/v1/members'))!.body
+    const { pd, send, get, status } = await sample({ bootstrapped: false })
+    const members = (await send('/pd/api/v1/members'))!.body
     // 64-bit ids are exact numbers in the response body, which JSON.parse would round.
     expect(members).toContain(`"cluster_id": ${pd.id}\n`)
     expect(members).toContain(`"member_id": ${pd.memberId},\n`)
@@ -52,9 +52,9 @@ describe('HTTP routes', () => {
     expect(await status('/pd/ping')).toBe(200)
     expect((await get('/cluster/status')).is_initialized).toBe(false)
     for (const target of ['/stores', '/store/1', '/regions', '/cluster', '/stats/region', '/min-resolved-ts']) {
-      const answer = await ask(`/pd/api/v1${target}`)
-      expect([target, answer?.status]).toEqual([target, 500])
-      expect(answer?.body).toContain('not bootstrapped')
+      const response = await send(`/pd/api/v1${target}`)
+      expect([target, response?.status]).toEqual([target, 500])
+      expect(response?.body).toContain('not bootstrapped')
     }
     await pd.close()
   })
@@ -79,10 +79,10 @@ describe('HTTP routes', () => {
       startTimestamp: Math.floor(clock.unixMs() / 1000) - 3723,
       slowScore: 1,
     })
-    const { store, status: figures } = await get('/store/1')
+    const { store, status: stats } = await get('/store/1')
     expect(store).toMatchObject({ id: 1, address: 'store1:20160', version: '6.1.0', state_name: 'Up', node_state: 1 })
     expect(store.state).toBe(undefined)
-    expect(figures).toMatchObject({
+    expect(stats).toMatchObject({
       capacity: '1.819TiB',
       available: '931.3GiB',
       used_size: '512B',
@@ -119,8 +119,8 @@ describe('HTTP routes', () => {
       report(left, { pendingPeers: [left.peers[1]!], downPeers: [{ peer: left.peers[1]!, downSeconds: 9 }] }),
     )
     pd.reportRegion(report({ ...region(3, ['m', ''], { version: 2 }), endKey: Uint8Array.of(0xff) }))
-    const shown = await get('/region/id/2')
-    expect(shown).toMatchObject({
+    const body = await get('/region/id/2')
+    expect(body).toMatchObject({
       id: 2,
       start_key: '',
       end_key: '6D',
@@ -129,7 +129,7 @@ describe('HTTP routes', () => {
       down_peers: [{ peer: { id: 201 }, down_seconds: 9 }],
       approximate_size: 1,
     })
-    expect(shown.pending_peers.length).toBe(1)
+    expect(body.pending_peers.length).toBe(1)
     expect(await get('/region/id/99')).toBe(null)
     expect((await get('/region/key/zz')).id).toBe(3)
     expect((await get('/region/key/%FE')).id).toBe(3)
@@ -168,10 +168,10 @@ describe('HTTP routes', () => {
   })
 
   it('show and remove service safe points', async () => {
-    const { pd, ask, get, status } = await sample()
+    const { pd, send, get, status } = await sample()
     await pd.updateGcSafePoint(2n ** 58n + 1n)
     await pd.gc.updateService('br', 2n ** 61n + 1n, 60n)
-    const { body } = (await ask('/pd/api/v1/gc/safepoint'))!
+    const { body } = (await send('/pd/api/v1/gc/safepoint'))!
     expect(body).toContain(`"gc_safe_point": ${2n ** 58n + 1n}\n`)
     expect(body).toContain(`"safe_point": ${2n ** 61n + 1n}\n`)
     expect((await get('/gc/safepoint')).service_gc_safe_points.length).toBe(2)
@@ -206,7 +206,7 @@ describe('HTTP routes', () => {
 
 describe('JSON formatting', () => {
   it('formats sizes and durations as Go does', () => {
-    expect([0, 1023, 1024, 1536, 10 ** 9, 2 ** 60].map(byteSize)).toEqual([
+    expect([0, 1023, 1024, 1536, 10 ** 9, 2 ** 60].map(formatByteSize)).toEqual([
       '0B',
       '1023B',
       '1KiB',
@@ -214,7 +214,7 @@ describe('JSON formatting', () => {
       '953.7MiB',
       '1EiB',
     ])
-    expect([0, 1500, 61_000, 3_600_000, 3_661_250].map(goDuration)).toEqual([
+    expect([0, 1500, 61_000, 3_600_000, 3_661_250].map(formatGoDuration)).toEqual([
       '0s',
       '1.5s',
       '1m1s',
@@ -225,7 +225,7 @@ describe('JSON formatting', () => {
 
   it('round-trips any JSON through JSON.parse', () => {
     const value = { a: [1, 'two', null, true, []], b: {}, c: { d: '"\u2028' }, e: undefined }
-    expect(JSON.parse(jsonText(value))).toEqual({ a: [1, 'two', null, true, []], b: {}, c: { d: '"\u2028' } })
-    expect(jsonText(2n ** 64n - 1n)).toBe('18446744073709551615')
+    expect(JSON.parse(formatJson(value))).toEqual({ a: [1, 'two', null, true, []], b: {}, c: { d: '"\u2028' } })
+    expect(formatJson(2n ** 64n - 1n)).toBe('18446744073709551615')
   })
 })

@@ -1,18 +1,18 @@
 import { noTelemetry, type RpcStatusError, type RpcStream, type StreamHandler, toHex } from '@stratakv/core'
 import type { MemoryDisk } from '@stratakv/memory'
-import { pdServices } from '@stratakv/pd-scheduler/edge'
+import { pdServices } from '@stratakv/pd-scheduler/service'
 import { keyspaceMethods } from '@stratakv/proto'
 import type { WatchKeyspacesResponse } from '@stratakv/proto/keyspacepb'
 import { describe, expect, it } from 'vitest'
-import { keyspaceLabelRule } from '../src/keyspace-borders.ts'
+import { keyspaceLabelRule } from '../src/keyspace-boundaries.ts'
 import { bootstrap, region, report, sampleDriver, wholeRange } from './sample-driver.ts'
 
-const borders = ['7200000000000000FB', '7200000100000000FB', '7800000000000000FB', '7800000100000000FB']
+const boundaries = ['7200000000000000FB', '7200000100000000FB', '7800000000000000FB', '7800000100000000FB']
 
 describe('keyspace boundaries', () => {
   it('match those of PD', () => {
     const ends = (id: number) => keyspaceLabelRule(id).ranges.flatMap(({ startKey, endKey }) => [startKey, endKey])
-    expect(ends(0).map(toHex)).toEqual(borders)
+    expect(ends(0).map(toHex)).toEqual(boundaries)
     // The last keyspace ends where the next key mode begins.
     expect(ends(0xff_ffff).map(toHex)).toEqual([
       '72FFFFFF00000000FB',
@@ -25,19 +25,19 @@ describe('keyspace boundaries', () => {
   it('are added for DEFAULT only when an API V2 client connects', async () => {
     const { pd, clock } = await sampleDriver()
     await bootstrap(pd)
-    const orders: string[][] = []
-    const stream = pd.openRegionHeartbeats(1, ({ order }) => {
-      if (order.type === 'split') orders.push(order.keys.map(toHex))
+    const splits: string[][] = []
+    const stream = pd.openRegionHeartbeats(1, ({ step }) => {
+      if (step.type === 'split') splits.push(step.keys.map(toHex))
     })
     const whole = region(2, wholeRange)
     for (let minute = 0; minute < 10; minute++) {
       await stream.report(report(whole))
       await clock.advance(60_000)
     }
-    expect(orders).toEqual([])
+    expect(splits).toEqual([])
     expect(await pd.keyspaces.open('DEFAULT')).toMatchObject({ id: 0, state: 'enabled' })
     await clock.advance(10_000)
-    expect(orders[0]).toEqual(borders)
+    expect(splits[0]).toEqual(boundaries)
     await pd.close()
   })
 })
@@ -59,17 +59,17 @@ describe('keyspaces', () => {
 
   it('survive a power failure once acknowledged, always with their boundaries', async () => {
     const { pd, disk } = await sampleDriver()
-    const answered: number[] = []
-    const cuts: { readonly disk: MemoryDisk; readonly answered: readonly number[] }[] = []
-    const stop = disk.onSync(() => cuts.push({ disk: disk.clonePowerCut(), answered: [...answered] }))
-    for (const name of ['a', 'b', 'c']) answered.push((await pd.keyspaces.create({ name })).id)
+    const acknowledged: number[] = []
+    const cuts: { readonly disk: MemoryDisk; readonly acknowledged: readonly number[] }[] = []
+    const stop = disk.onSync(() => cuts.push({ disk: disk.clonePowerCut(), acknowledged: [...acknowledged] }))
+    for (const name of ['a', 'b', 'c']) acknowledged.push((await pd.keyspaces.create({ name })).id)
     stop()
     await pd.close()
     expect(cuts.length).toBeGreaterThanOrEqual(6)
     for (const cut of cuts) {
       const after = await sampleDriver({ disk: cut.disk })
       const kept = after.pd.keyspaces.all().map(({ id }) => id)
-      expect(kept).toEqual(expect.arrayContaining([...cut.answered]))
+      expect(kept).toEqual(expect.arrayContaining([...cut.acknowledged]))
       // The first keyspace also adds the boundaries of DEFAULT.
       const drawn = kept.length > 1 ? kept : []
       expect(after.pd.regionLabels.all().map(({ id }) => id)).toEqual(drawn.map((id) => `keyspaces/${id}`))
@@ -90,13 +90,13 @@ describe('WatchKeyspaces', () => {
     const sent: string[][] = []
     let isReading = true
     let drain = () => {}
-    let ask = (_: unknown) => {}
+    let send = (_: unknown) => {}
     const caller = new AbortController()
     const stream: Partial<RpcStream<unknown, WatchKeyspacesResponse>> = {
       signal: caller.signal,
       metadata: () => undefined,
       onMessage: (receive) => {
-        ask = receive
+        send = receive
       },
       onDrain: (notify) => {
         drain = notify
@@ -110,7 +110,7 @@ describe('WatchKeyspaces', () => {
       },
     }
     ;(binding.handle as StreamHandler<unknown, unknown>)(stream as RpcStream<unknown, unknown>)
-    ask({ header: { clusterId: pd.id } })
+    send({ header: { clusterId: pd.id } })
     expect(sent).toEqual([['DEFAULT 0', 'a 0']])
     isReading = false
     await pd.keyspaces.create({ name: 'b' })

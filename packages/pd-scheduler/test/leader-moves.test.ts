@@ -1,4 +1,4 @@
-import { below, type Random } from '@stratakv/core'
+import { type Random, randomBelow } from '@stratakv/core'
 import { forSeeds, seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { leadersToMove, planLeaderMoves } from '../src/schedule/leader-moves.ts'
@@ -23,13 +23,13 @@ function settle(view: SampleView, random: Random, maxCount = 5): number[] {
 describe('leader moves', () => {
   it('converge for any cluster, and move no leader twice if every store has a replica', async () => {
     await forSeeds(150, async (_seed, random) => {
-      const storeCount = 3 + below(random, 5)
-      const isEverywhere = storeCount === 3 || below(random, 2) === 0
+      const storeCount = 3 + randomBelow(random, 5)
+      const isEverywhere = storeCount === 3 || randomBelow(random, 2) === 0
       const view = sampleView(storeCount, { maxReplicas: isEverywhere ? storeCount : 3 })
-      const regionCount = 1 + below(random, 80)
+      const regionCount = 1 + randomBelow(random, 80)
       spread(view, regionCount, (index) => {
         const on = Array.from({ length: view.config.maxReplicas }, (_, at) => 1 + ((index + at) % storeCount))
-        return { peers: on.join(' '), leader: on[below(random, 1 + below(random, on.length))]! }
+        return { peers: on.join(' '), leader: on[randomBelow(random, 1 + randomBelow(random, on.length))]! }
       })
       const before = leadersOf(view)
       const mean = regionCount / storeCount

@@ -13,12 +13,12 @@ export async function call<Req, Res>(
 ): Promise<Res> {
   const binding = find(bindings, method)
   if (binding.style !== 'unary') throw new Error(`${method.path} is not unary`)
-  const answer = await binding.handle(method.request.decode(method.request.encode(request)), {
+  const response = await binding.handle(method.request.decode(method.request.encode(request)), {
     metadata: (name) => options.metadata?.[name],
     peer: 'loopback',
     signal: new AbortController().signal,
   })
-  return method.response.decode(method.response.encode(answer as Res))
+  return method.response.decode(method.response.encode(response as Res))
 }
 
 /** The client's end of a stream. */
@@ -28,11 +28,11 @@ export interface ClientStream<Req, Res> {
   outcome(): 'ok' | RpcStatusError | undefined
   readonly paused: boolean
   /** Number of responses that the transport accepts before it applies backpressure. Initially unlimited. */
-  roomCount: number
+  capacity: number
   send(...messages: readonly Req[]): void
   halfClose(): void
   /** Lets the transport accept this many more responses. */
-  drain(roomCount: number): void
+  drain(capacity: number): void
   cancel(): void
 }
 
@@ -51,14 +51,14 @@ export function openStream<Req, Res>(
   const client = {
     received: [] as Res[],
     paused: false,
-    roomCount: Number.POSITIVE_INFINITY,
+    capacity: Number.POSITIVE_INFINITY,
     outcome: () => outcome,
     send(...messages: readonly Req[]) {
       for (const message of messages) receive(method.request.decode(method.request.encode(message)))
     },
     halfClose: () => halfClosed(),
-    drain(roomCount: number) {
-      client.roomCount = roomCount
+    drain(capacity: number) {
+      client.capacity = capacity
       drained()
     },
     cancel: () => abort.abort(),
@@ -83,8 +83,8 @@ export function openStream<Req, Res>(
     write(message) {
       if (outcome !== undefined) throw new Error(`${method.path} was written to after its end`)
       client.received.push(method.response.decode(method.response.encode(message)))
-      client.roomCount--
-      return client.roomCount > 0
+      client.capacity--
+      return client.capacity > 0
     },
     pause: () => {
       client.paused = true

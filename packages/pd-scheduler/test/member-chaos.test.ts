@@ -1,14 +1,14 @@
-import { below, type Timestamp } from '@stratakv/core'
-import { type SeededRandom, seededRandom, type TakenTimestamps, timestampViolation } from '@stratakv/testkit'
+import { randomBelow, type Timestamp } from '@stratakv/core'
+import { type SeededRandom, seededRandom, type TimestampAllocation, timestampViolation } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { type GroupMachine, MemberGroup } from './member-group.ts'
 import { storeMeta } from './sample-driver.ts'
 
 /** Clients that continuously send requests to any member that claims to be the leader. */
 class Clients {
-  readonly taken: TakenTimestamps[] = []
+  readonly taken: TimestampAllocation[] = []
   readonly ids: number[] = []
-  refusedCount = 0
+  rejectedCount = 0
   #moment = 0
   #isOver = false
   readonly #running: Promise<void>[]
@@ -24,18 +24,18 @@ class Clients {
 
   async #run(group: MemberGroup, random: SeededRandom): Promise<void> {
     while (!this.#isOver) {
-      await new Promise<void>((resolve) => group.clock.after(1 + below(random, 20), resolve))
-      const machine = group.machines[below(random, group.machines.length)]!
-      const count = 1 + below(random, 3)
+      await new Promise<void>((resolve) => group.clock.after(1 + randomBelow(random, 20), resolve))
+      const machine = group.machines[randomBelow(random, group.machines.length)]!
+      const count = 1 + randomBelow(random, 3)
       const invokedAt = ++this.#moment
-      const answer = await this.#ask(group, machine, count, below(random, 10) === 0)
-      if (answer !== undefined) this.taken.push({ invokedAt, returnedAt: ++this.#moment, last: answer, count })
-      else this.refusedCount++
+      const response = await this.#send(group, machine, count, randomBelow(random, 10) === 0)
+      if (response !== undefined) this.taken.push({ invokedAt, returnedAt: ++this.#moment, last: response, count })
+      else this.rejectedCount++
     }
   }
 
   /** Requests have latency in both directions, and a paused process responds when it resumes. Clients time out. */
-  #ask(group: MemberGroup, machine: GroupMachine, count: number, isIds: boolean): Promise<Timestamp | undefined> {
+  #send(group: MemberGroup, machine: GroupMachine, count: number, isIds: boolean): Promise<Timestamp | undefined> {
     return new Promise((resolve) => {
       group.clock.after(2000, () => resolve(undefined))
       const { clock } = machine
@@ -62,12 +62,13 @@ class Clients {
 }
 
 /** Injects one random fault into the group, or heals all faults. */
-function trouble(group: MemberGroup, random: SeededRandom): void {
-  const machine = group.serving[0] !== undefined && below(random, 2) === 0 ? group.serving[0] : anyOf(group, random)
+function injectFault(group: MemberGroup, random: SeededRandom): void {
+  const machine =
+    group.serving[0] !== undefined && randomBelow(random, 2) === 0 ? group.serving[0] : anyOf(group, random)
   const restart = () => {
     if (machine.clock.isKilled) void machine.start().catch(() => {})
   }
-  switch (below(random, 9)) {
+  switch (randomBelow(random, 9)) {
     case 0:
     case 1:
       group.isolate(machine)
@@ -79,23 +80,23 @@ function trouble(group: MemberGroup, random: SeededRandom): void {
     }
     case 3:
       if (machine.clock.isKilled) break
-      machine.crash(below(random, 2) === 0 ? 'power' : 'process')
-      group.clock.after(below(random, 4000), restart)
+      machine.crash(randomBelow(random, 2) === 0 ? 'power' : 'process')
+      group.clock.after(randomBelow(random, 4000), restart)
       break
     case 4: {
       const { clock } = machine
       clock.pause()
-      group.clock.after(300 + below(random, 5000), () => clock.resume())
+      group.clock.after(300 + randomBelow(random, 5000), () => clock.resume())
       break
     }
     case 5:
-      machine.clock.wallOffsetMs += below(random, 20_000) - 10_000
+      machine.clock.wallOffsetMs += randomBelow(random, 20_000) - 10_000
       break
     case 6:
-      machine.syncMs = below(random, 300)
+      machine.syncMs = randomBelow(random, 300)
       break
     case 7:
-      group.dropping = below(random, 40) / 100
+      group.dropping = randomBelow(random, 40) / 100
       break
     case 8:
       machine.member?.resign().catch(() => {})
@@ -103,11 +104,11 @@ function trouble(group: MemberGroup, random: SeededRandom): void {
 }
 
 function anyOf(group: MemberGroup, random: SeededRandom): GroupMachine {
-  return group.machines[below(random, group.machines.length)]!
+  return group.machines[randomBelow(random, group.machines.length)]!
 }
 
 /** Heals all faults. */
-async function mend(group: MemberGroup): Promise<void> {
+async function healAll(group: MemberGroup): Promise<void> {
   group.heal()
   for (const machine of group.machines) {
     machine.syncMs = 0
@@ -121,8 +122,8 @@ async function chaos(seed: number, roundCount: number): Promise<Clients> {
   const random = seededRandom(seed).fork('chaos')
   // Clocks that run up to 3% fast or slow, and differ by seconds.
   for (const { clock } of group.machines) {
-    clock.rate = 0.97 + below(random, 61) / 1000
-    clock.wallOffsetMs = below(random, 6000) - 3000
+    clock.rate = 0.97 + randomBelow(random, 61) / 1000
+    clock.wallOffsetMs = randomBelow(random, 6000) - 3000
   }
   await group.start()
   const leader = await group.leader()
@@ -130,11 +131,11 @@ async function chaos(seed: number, roundCount: number): Promise<Clients> {
   await group.clock.settle(first.allocateIds(1), 1000)
   const clients = new Clients(group, random)
   for (let round = 0; round < roundCount; round++) {
-    trouble(group, random)
-    await group.clock.advance(below(random, 3000))
-    if (below(random, 3) === 0) await mend(group)
+    injectFault(group, random)
+    await group.clock.advance(randomBelow(random, 3000))
+    if (randomBelow(random, 3) === 0) await healAll(group)
   }
-  await mend(group)
+  await healAll(group)
   await group.clock.advance(1000)
   await group.leader()
   await group.clock.settle(clients.end(), 10_000)
@@ -151,11 +152,11 @@ async function chaos(seed: number, roundCount: number): Promise<Clients> {
 describe('timestamps and ids of a group under random faults', () => {
   for (let seed = 1; seed <= 8; seed++) {
     it(`never repeat and never decrease (seed ${seed})`, { tags: seed > 2 ? 'long' : [] }, async () => {
-      const { taken, ids, refusedCount } = await chaos(seed, 20)
+      const { taken, ids, rejectedCount } = await chaos(seed, 20)
       expect(timestampViolation(taken)).toBeUndefined()
       expect(new Set(ids).size).toBe(ids.length)
       expect(taken.length).toBeGreaterThan(200)
-      expect(refusedCount).toBeGreaterThan(0)
+      expect(rejectedCount).toBeGreaterThan(0)
     })
   }
 })

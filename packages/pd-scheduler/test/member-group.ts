@@ -1,7 +1,6 @@
 import {
   type Clock,
   type FileSystem,
-  fraction,
   InProcessServers,
   type Instant,
   inProcessRpc,
@@ -11,13 +10,14 @@ import {
   type Rpc,
   type RpcCallOptions,
   RpcStatusError,
+  randomFraction,
   rpcStatus,
   sleep,
   type Timer,
 } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { PlacementDriverMember, type PlacementDriverMemberOptions } from '@stratakv/pd-scheduler'
-import { memberServices } from '@stratakv/pd-scheduler/edge'
+import { memberServices } from '@stratakv/pd-scheduler/service'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { InterceptedFileSystem, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
 
@@ -190,9 +190,9 @@ export class MemberGroup {
     return this.machines.filter(({ member }) => member?.current !== undefined)
   }
 
-  async until(isSo: () => boolean, maxMs = 20_000): Promise<void> {
-    for (let waitedMs = 0; !isSo(); waitedMs += 10) {
-      if (waitedMs >= maxMs) throw new Error(`condition not met after ${maxMs} ms: ${isSo}`)
+  async until(condition: () => boolean, maxMs = 20_000): Promise<void> {
+    for (let waitedMs = 0; !condition(); waitedMs += 10) {
+      if (waitedMs >= maxMs) throw new Error(`condition not met after ${maxMs} ms: ${condition}`)
       await this.clock.advance(10)
     }
   }
@@ -219,7 +219,7 @@ export class MemberGroup {
 
 /** RPCs with latency and message loss in both directions. */
 class GroupRpc implements Rpc {
-  readonly supports = { batchingPays: false }
+  readonly supports = { prefersBatching: false }
   readonly #group: MemberGroup
   readonly #from: string
   readonly #clock: ProcessClock
@@ -260,9 +260,9 @@ class GroupRpc implements Rpc {
     await sleep(target.clock, 0)
     // As on a real network, the two sides share no buffers.
     const copy = method.request.decode(method.request.encode(request))
-    const answer = await this.#inner.unary(address, method, copy, options)
+    const response = await this.#inner.unary(address, method, copy, options)
     await this.#travel(address, this.#from)
-    return method.response.decode(method.response.encode(answer))
+    return method.response.decode(method.response.encode(response))
   }
 
   stream(): never {
@@ -276,8 +276,8 @@ class GroupRpc implements Rpc {
   /** Never resolves when the message is lost. */
   async #travel(from: string, to: string): Promise<void> {
     const { cut, dropping, random, latencyMs, clock } = this.#group
-    if (cut.has(`${from}>${to}`) || fraction(random) < dropping) return new Promise(() => {})
-    await sleep(clock, latencyMs * (0.5 + fraction(random)))
+    if (cut.has(`${from}>${to}`) || randomFraction(random) < dropping) return new Promise(() => {})
+    await sleep(clock, latencyMs * (0.5 + randomFraction(random)))
     await sleep(this.#clock, 0)
   }
 }

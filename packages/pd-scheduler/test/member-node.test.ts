@@ -3,18 +3,18 @@ import { PdBusyError, PdLimitError, PdNotLeaderError } from '@stratakv/pd-schedu
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { GroupLog } from '../src/member/group-log.ts'
-import { beginGroup, openMemberDirectory, progressOf } from '../src/member/member-folder.ts'
+import { createGroup, openMemberDirectory, progressOf } from '../src/member/member-directory.ts'
 import { MemberNode } from '../src/member/member-node.ts'
 import { maxCommitBytes } from '../src/metadata-validation.ts'
 
 /** The node of a sole voter, which becomes the leader immediately. */
-async function lonelyNode() {
+async function soleVoterNode() {
   const random = seededRandom(1)
   const clock = simulatedClock()
   const fs = createMemoryDisk({ random })
   const { store, id } = await openMemberDirectory({ fs, random }, { directory: 'pd', rewriteAfterBytes: 2 ** 20 })
   const logEngine = createMemoryRaftLog()
-  await beginGroup({ store, logEngine, random }, [{ id, name: 'pd', clientUrls: ['http://a:1'] }], clock.unixMs())
+  await createGroup({ store, logEngine, random }, [{ id, name: 'pd', clientUrls: ['http://a:1'] }], clock.unixMs())
   const log = await GroupLog.open(logEngine, progressOf(store), () => {
     throw new Error('unexpected snapshot request')
   })
@@ -31,7 +31,7 @@ async function lonelyNode() {
       onChange: () => {},
       onFailed: (error) => failures.push(error),
     },
-    { id, electionTicks: 10, leaseMs: 800, past: 'founder' },
+    { id, electionTicks: 10, leaseMs: 800, startup: 'creator' },
   )
   await clock.advance(1)
   expect(node.leadingTerm).toBeDefined()
@@ -42,7 +42,7 @@ const put = (key: string, bytes = 1) => [{ key: `scheduler_config/${key}`, value
 
 describe('member node', () => {
   it('limits the number of pending proposals', async () => {
-    const { node, store, clock } = await lonelyNode()
+    const { node, store, clock } = await soleVoterNode()
     const taken = Array.from({ length: 10_000 }, (_, at) => node.propose(put(`${at}`)))
     await expect(node.propose(put('one more'))).rejects.toThrow(PdBusyError)
     await clock.settle(Promise.all(taken), 1000)
@@ -52,12 +52,12 @@ describe('member node', () => {
   })
 
   it('accepts changes up to the maximum record size', async () => {
-    const { node } = await lonelyNode()
+    const { node } = await soleVoterNode()
     await expect(node.propose(put('too large', maxCommitBytes))).rejects.toThrow(PdLimitError)
   })
 
   it('limits the size of pending proposals', { tags: 'long' }, async () => {
-    const { node, store, clock } = await lonelyNode()
+    const { node, store, clock } = await soleVoterNode()
     const size = maxCommitBytes - 100
     const taken = Array.from({ length: 4 }, (_, at) => node.propose(put(`large ${at}`, size)))
     await expect(node.propose(put('one more', size))).rejects.toThrow(PdBusyError)
@@ -66,7 +66,7 @@ describe('member node', () => {
   })
 
   it('rejects proposals after it was stopped', async () => {
-    const { node, failures } = await lonelyNode()
+    const { node, failures } = await soleVoterNode()
     const waiting = node.propose(put('a'))
     node.stop()
     await expect(waiting).rejects.toThrow(PdNotLeaderError)

@@ -1,4 +1,4 @@
-import { below, type Timestamp } from '@stratakv/core'
+import { randomBelow, type Timestamp } from '@stratakv/core'
 import type { MemoryDisk } from '@stratakv/memory'
 import { faultyFileSystem, type SeededRandom, seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -26,11 +26,11 @@ const nothing: Acknowledged = { clusterId: undefined, timestamp: 0n, id: 0, stor
 function cutPower(group: MemberGroup, random: SeededRandom, every: number, acknowledged: () => Acknowledged): Cut[] {
   const cuts: Cut[] = []
   for (const { disk, address } of group.machines) {
-    disk.onSync(({ moment, kind, path, order }) => {
-      if (below(random, every) > 0) return
+    disk.onSync(({ phase, kind, path, seq }) => {
+      if (randomBelow(random, every) > 0) return
       cuts.push({
         disks: group.machines.map((machine) => machine.disk.clonePowerCut(random)),
-        where: `${moment} sync ${order} of ${kind} ${path} on ${address}`,
+        where: `${phase} sync ${seq} of ${kind} ${path} on ${address}`,
         acknowledged: acknowledged(),
       })
     })

@@ -141,13 +141,13 @@ describe('metadata store', () => {
   it('rejects a file with any bit flipped before its last record, and does not modify it', async () => {
     const { bytes, ends } = await threeCommits()
     for (let at = 0; at < ends[1]!; at++) {
-      const damaged = bytes.slice()
-      damaged[at]! ^= 1 << (at % 8)
-      const fs = await diskWith(damaged)
+      const corrupted = bytes.slice()
+      corrupted[at]! ^= 1 << (at % 8)
+      const fs = await diskWith(corrupted)
       // Four reserved bytes at the end of the header are not read.
       if (at >= 28 && at < headerBytes) continue
       await expect(open(fs), `byte ${at}`).rejects.toBeInstanceOf(MetadataCorruptionError)
-      expect(await readAll(fs)).toEqual(damaged)
+      expect(await readAll(fs)).toEqual(corrupted)
     }
   })
 

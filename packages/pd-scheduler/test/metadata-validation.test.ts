@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { inProcessRpc, type MethodDefinition, noTelemetry, RpcStatusError, rpcStatus } from '@stratakv/core'
 import { type EmbeddedPlacementDriver, InvalidMetadataError, PdLimitError } from '@stratakv/pd-scheduler'
-import { pdHttp, pdServices } from '@stratakv/pd-scheduler/edge'
+import { pdHttp, pdServices } from '@stratakv/pd-scheduler/service'
 import { etcdKvMethods, pdMethods, regionToMessage, storeToMessage } from '@stratakv/proto'
 import { PutRequest } from '@stratakv/proto/etcdserverpb'
 import { PutStoreRequest, RegionHeartbeatRequest, RequestHeader } from '@stratakv/proto/pdpb'
@@ -55,7 +55,7 @@ const text = fc.oneof(
   fc.constantFrom('', '\ud800', 'a'.repeat(22_000), 'leader', '__proto__', 'http://[', '-1h'),
 )
 const id = fc.oneof(fc.nat(5), fc.constant(Number.MAX_SAFE_INTEGER))
-const jsonText = fc.oneof(
+const formatJson = fc.oneof(
   fc.constantFrom('1e999', '-1', '0', '1', '0.5', '1e300', 'null', '[]', '{}'),
   text.map((value) => JSON.stringify(value)),
   fc.json({ maxDepth: 1 }),
@@ -66,7 +66,7 @@ function mutated(json: string): fc.Arbitrary<string> {
   const values = [...json.matchAll(/"[^"]*":?|-?[\d.]+|true|false/g)].filter(([token]) => !token.endsWith(':'))
   if (values.length === 0) return fc.constant(json)
   return fc
-    .tuple(fc.constantFrom(...values), jsonText)
+    .tuple(fc.constantFrom(...values), formatJson)
     .map(([old, value]) => json.slice(0, old.index) + value + json.slice(old.index + old[0].length))
 }
 

@@ -2,7 +2,6 @@ import { deepStrictEqual } from 'node:assert/strict'
 import { assert, concatBytes, type Region, type SeededRandom, type StoreMeta } from '@stratakv/core'
 import type { FuzzTarget } from '@stratakv/testkit'
 import { crc32 } from '../src/crc32.ts'
-import { HttpError, percentDecoded } from '../src/edge/http-routes.ts'
 import { MetadataCorruptionError, MetadataValueError, MetadataVersionError } from '../src/errors.ts'
 import { decodeEntry, type EtcdKeyValue } from '../src/etcd-kv.ts'
 import { decodeService, type ServiceSafePointRecord } from '../src/gc-safe-points.ts'
@@ -23,6 +22,7 @@ import {
   metadataKeys,
   PersistedValues,
 } from '../src/persisted-values.ts'
+import { HttpError, percentDecode } from '../src/service/http-routes.ts'
 import { region, storeMeta } from './sample-driver.ts'
 
 const path = 'pd/metadata.log'
@@ -42,22 +42,25 @@ function records(random: SeededRandom): Uint8Array[] {
 
 export const metadataFileTarget: FuzzTarget<RecoveredMetadata> = {
   name: 'pd-scheduler/metadata-file',
-  refusals: [MetadataCorruptionError, MetadataVersionError],
+  expectedErrors: [MetadataCorruptionError, MetadataVersionError],
   seeds: (random) => [
     encodeHeader(0),
     concatBytes(encodeHeader(0), ...records(random)),
     concatBytes(encodeHeader(records(random)[0]!.length), ...records(random)),
   ],
   decode: (input) => recoverMetadata(path, input),
-  check({ soundBytes, snapshotBytes }, input) {
-    assert(soundBytes >= headerBytes + snapshotBytes && soundBytes <= input.length, 'the valid part has the wrong length')
+  check({ validBytes, snapshotBytes }, input) {
+    assert(
+      validBytes >= headerBytes + snapshotBytes && validBytes <= input.length,
+      'the valid part has the wrong length',
+    )
   },
 }
 
 /** Random changes hardly ever pass a checksum. So each input here is only the content of a record, and gets a correct checksum. */
 export const metadataRecordTarget: FuzzTarget<RecoveredMetadata> = {
   name: 'pd-scheduler/metadata-record',
-  refusals: [MetadataCorruptionError],
+  expectedErrors: [MetadataCorruptionError],
   seeds: (random) => records(random).map((record) => record.slice(recordHeaderBytes)),
   decode(payload) {
     const record = new Uint8Array(recordHeaderBytes + payload.length)
@@ -82,7 +85,7 @@ function valuesOf(bytes: Uint8Array): PersistedValues {
 
 export const storeRecordTarget: FuzzTarget<StoreMeta> = {
   name: 'pd-scheduler/store-record',
-  refusals: [MetadataValueError],
+  expectedErrors: [MetadataValueError],
   seeds: () => [
     encodeStore(storeMeta(1)),
     encodeStore(storeMeta(9, { state: 'offline', labels: [{ key: 'zone', value: 'a' }] })),
@@ -95,7 +98,10 @@ export const storeRecordTarget: FuzzTarget<StoreMeta> = {
       texts.every((each) => typeof each === 'string'),
       'an address or version of a store is not a string',
     )
-    assert(Number.isSafeInteger(meta.id) && Number.isSafeInteger(meta.startTimestamp), 'a numeric field of a store is not an integer')
+    assert(
+      Number.isSafeInteger(meta.id) && Number.isSafeInteger(meta.startTimestamp),
+      'a numeric field of a store is not an integer',
+    )
     for (const { key, value } of meta.labels)
       assert(typeof key === 'string' && typeof value === 'string', 'a label is not a string')
   },
@@ -103,7 +109,7 @@ export const storeRecordTarget: FuzzTarget<StoreMeta> = {
 
 export const regionRecordTarget: FuzzTarget<Region> = {
   name: 'pd-scheduler/region-record',
-  refusals: [MetadataValueError],
+  expectedErrors: [MetadataValueError],
   seeds: () => [encodeRegion(region(2, ['', ''])), encodeRegion(region(7, ['a', 'b'], { stores: [1, 2, 3] }))],
   decode: (input) => valuesOf(input).decodeAll(metadataKeys.regionPrefix, decodeRegion)[0]!,
   check(decoded) {
@@ -122,7 +128,7 @@ export const regionRecordTarget: FuzzTarget<Region> = {
 
 export const decimalTarget: FuzzTarget<unknown> = {
   name: 'pd-scheduler/decimals',
-  refusals: [MetadataValueError],
+  expectedErrors: [MetadataValueError],
   maxInputBytes: 200,
   seeds: () => ['0', '17', '18446744073709551615', '00000000000000000001'].map(text),
   decode: (input) => ({ decimal: valuesOf(input).decimal('alloc_id') }),
@@ -130,15 +136,15 @@ export const decimalTarget: FuzzTarget<unknown> = {
 
 export const percentTarget: FuzzTarget<Uint8Array> = {
   name: 'pd-scheduler/http-key',
-  refusals: [HttpError],
+  expectedErrors: [HttpError],
   maxInputBytes: 300,
   seeds: () => ['a%20b', '%00%ff', 'plain+text', '%'].map(text),
-  decode: (input) => percentDecoded(new TextDecoder('latin1').decode(input)),
+  decode: (input) => percentDecode(new TextDecoder('latin1').decode(input)),
 }
 
 export const etcdEntryTarget: FuzzTarget<EtcdKeyValue> = {
   name: 'pd-scheduler/etcd-entry',
-  refusals: [MetadataValueError],
+  expectedErrors: [MetadataValueError],
   seeds: () =>
     ['{"value":"00FF","create":2,"mod":3,"version":1}', '{"value":"","create":0,"mod":0,"version":0}'].map(text),
   decode: (input) => valuesOf(input).decodeAll(metadataKeys.etcdPrefix, (json, _) => decodeEntry(json, '61'))[0]!,
@@ -150,7 +156,7 @@ export const etcdEntryTarget: FuzzTarget<EtcdKeyValue> = {
 
 export const serviceSafePointTarget: FuzzTarget<ServiceSafePointRecord> = {
   name: 'pd-scheduler/service-safe-point',
-  refusals: [MetadataValueError],
+  expectedErrors: [MetadataValueError],
   seeds: () => ['{"safePoint":"449000000000000000","expiresAt":"9223372036854775807"}'].map(text),
   decode: (input) => valuesOf(input).decodeAll(metadataKeys.serviceSafePointPrefix, decodeService)[0]!,
   check({ safePoint, expiresAt }) {

@@ -1,8 +1,8 @@
 import type { Region } from '@stratakv/core'
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { buildSteps, type OperatorPlan, storesToFill } from '../src/schedule/operator-plan.ts'
+import { buildSteps, type OperatorPlan, storesNeedingPeers } from '../src/schedule/operator-plan.ts'
 import { formatStep, type OperatorStep } from '../src/schedule/operator-step.ts'
 import { wholeRange } from './sample-driver.ts'
 import { peersOf, placed, sampleView } from './sample-view.ts'
@@ -10,7 +10,7 @@ import { peersOf, placed, sampleView } from './sample-view.ts'
 function steps(peers: string, plan: Partial<OperatorPlan>, joint = true): string[] {
   const state = placed(sampleView(9), 10, wholeRange, peers)
   const whole: OperatorPlan = { reason: 'test', kind: 'admin', state, voters: [], leaders: [1, 2, 3, 4, 5], ...plan }
-  const ids = storesToFill(whole).map((id) => id + 100)
+  const ids = storesNeedingPeers(whole).map((id) => id + 100)
   return buildSteps(whole, ids, joint).map((step) => formatStep(step, 10))
 }
 
@@ -65,16 +65,16 @@ describe('operator steps', () => {
 
   it('reach any target placement, never with fewer voters than both the start and the target', async () => {
     await forSeeds(500, (_seed, random) => {
-      const pick = () => [1, 2, 3, 4, 5, 6].filter(() => below(random, 2) === 0)
+      const pick = () => [1, 2, 3, 4, 5, 6].filter(() => randomBelow(random, 2) === 0)
       const [from, to] = [pick(), pick()]
       if (from.length === 0 || to.length === 0) return
       const view = sampleView(9)
       const state = placed(view, 10, wholeRange, from.join(' '))
       const plan: OperatorPlan = { reason: 'test', kind: 'admin', state, voters: to, leaders: [...to] }
-      const ids = storesToFill(plan).map((id) => id + 100)
+      const ids = storesNeedingPeers(plan).map((id) => id + 100)
       let region = state.region
       let leader = state.leader!.storeId
-      for (const step of buildSteps(plan, ids, below(random, 2) === 0)) {
+      for (const step of buildSteps(plan, ids, randomBelow(random, 2) === 0)) {
         if (step.type === 'transfer-leader') leader = step.to
         else region = { ...region, peers: taken(region, step) }
         const voters = region.peers.filter(({ role }) => role === 'voter' || role === 'incoming-voter')

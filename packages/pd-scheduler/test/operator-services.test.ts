@@ -1,5 +1,5 @@
 import { type MethodDefinition, noTelemetry, type Region } from '@stratakv/core'
-import { pdHttp, pdServices } from '@stratakv/pd-scheduler/edge'
+import { pdHttp, pdServices } from '@stratakv/pd-scheduler/service'
 import { pdMethods, peerToMessage, regionToMessage } from '@stratakv/proto'
 import {
   ErrorType,
@@ -20,8 +20,8 @@ import { bootstrap, key, region, report, sampleDriver, stats, storeMeta, wholeRa
  * a heartbeat stream.
  */
 async function sample() {
-  const made = await sampleDriver({ placement: { leaderScheduleLimit: 0, regionScheduleLimit: 0 } })
-  const { pd, clock } = made
+  const fixture = await sampleDriver({ placement: { leaderScheduleLimit: 0, regionScheduleLimit: 0 } })
+  const { pd, clock } = fixture
   await bootstrap(pd)
   for (const id of [2, 3, 4]) await pd.putStore(storeMeta(id))
   for (const id of [1, 2, 3, 4]) await pd.storeHeartbeat(stats(id))
@@ -41,13 +41,13 @@ async function sample() {
   const handle = pdHttp(pd)
   const http = async (method: string, target: string, body: unknown = {}) => {
     const { pathname, searchParams } = new URL(`/pd/api/v1${target}`, 'http://pd')
-    const answer = await handle({ method, path: pathname, query: searchParams, body: JSON.stringify(body) })
+    const response = await handle({ method, path: pathname, query: searchParams, body: JSON.stringify(body) })
     // Ids for new peers may have to be saved first.
     await clock.advance(0)
-    return { status: answer!.status, value: JSON.parse(String(answer!.body)) }
+    return { status: response!.status, value: JSON.parse(String(response!.body)) }
   }
   return {
-    ...made,
+    ...fixture,
     header,
     services,
     whole,
@@ -103,7 +103,7 @@ describe('operator steps on the heartbeat stream', () => {
 
   it('are queued while a store does not read', async () => {
     const { pd, clock, stream, http } = await sample()
-    stream.roomCount = 1
+    stream.capacity = 1
     await http('POST', '/operators', transfer)
     await clock.advance(5000)
     expect(stream.received.length).toBe(1)
@@ -162,7 +162,7 @@ describe('operators requested by clients', () => {
     const reply = await call(pdMethods.scatterRegion, ScatterRegionRequest.create({ header, regionsId, group: 'g' }))
     expect([reply.finishedPercentage, reply.failedRegionsId]).toEqual([100, []])
     await clock.advance(0)
-    const planned = pd.scheduler.book.runningRecords()
+    const planned = pd.coordinator.operators.runningRecords()
     expect(planned.every(({ reason }) => reason === 'scatter-region')).toBe(true)
     // Twelve replicas on four stores are three each, so store 4 gets three; leaders are one each.
     const steps = planned.flatMap((record) => record.steps)
@@ -178,14 +178,14 @@ describe('operators requested by clients', () => {
   it('split regions at keys and wait for completion', async () => {
     const { pd, clock, header, call, stream, beat, whole } = await sample()
     const splitKeys = [key('m'), key('d')]
-    const asked = call(pdMethods.splitRegions, SplitRegionsRequest.create({ header, splitKeys }))
+    const requested = call(pdMethods.splitRegions, SplitRegionsRequest.create({ header, splitKeys }))
     await clock.advance(0)
     expect(stream.received[0]).toMatchObject({ splitRegion: { policy: 2, keys: [key('d'), key('m')] } })
     const grown = { confVer: 5, version: 3 }
     stream.send(beat({ ...region(8, ['', 'd'], { stores: [1, 2, 3] }), epoch: grown }))
     stream.send(beat({ ...region(9, ['d', 'm'], { stores: [1, 2, 3] }), epoch: grown }))
     stream.send(beat({ ...whole, startKey: key('m'), epoch: grown }))
-    const reply = await clock.settle(asked, 1000)
+    const reply = await clock.settle(requested, 1000)
     expect([reply.finishedPercentage, reply.regionsId]).toEqual([100, [2, 9]])
     const both = call(
       pdMethods.splitAndScatterRegions,
@@ -198,7 +198,7 @@ describe('operators requested by clients', () => {
   it('wait for the heartbeat of a newly split region', async () => {
     const { pd, clock, header, call, stream, beat, whole } = await sample()
     const splitKeys = [key('d'), key('m')]
-    const asked = call(pdMethods.splitRegions, SplitRegionsRequest.create({ header, splitKeys }))
+    const requested = call(pdMethods.splitRegions, SplitRegionsRequest.create({ header, splitKeys }))
     stream.send(beat({ ...whole, startKey: key('m'), epoch: { confVer: 5, version: 2 } }))
     await clock.advance(1000)
     for (const [id, keys] of [
@@ -207,7 +207,7 @@ describe('operators requested by clients', () => {
     ] as const) {
       stream.send(beat(region(id, keys, { stores: [1, 2, 3], confVer: 5, version: 3 })))
     }
-    expect((await clock.settle(asked, 1000)).finishedPercentage).toBe(100)
+    expect((await clock.settle(requested, 1000)).finishedPercentage).toBe(100)
     await pd.close()
   })
 
@@ -238,7 +238,7 @@ describe('operators over HTTP', () => {
     expect((await http('POST', '/operators', transfer)).status).toBe(500)
     expect((await http('DELETE', '/operators/2')).status).toBe(200)
     expect((await http('DELETE', '/operators/2')).status).toBe(500)
-    expect((await http('GET', '/operators/2')).value).toMatch(/^status: CANCEL, .* cancelled: asked for$/)
+    expect((await http('GET', '/operators/2')).value).toMatch(/^status: CANCEL, .* cancelled: requested by the user$/)
     expect((await http('GET', '/operators/records')).value.length).toBe(1)
     await pd.close()
   })
@@ -247,7 +247,7 @@ describe('operators over HTTP', () => {
     const { pd, http, stream, beat, whole } = await sample()
     stream.send(beat({ ...whole, endKey: key('m'), epoch: { confVer: 5, version: 2 } }))
     stream.send(beat(region(3, ['m', ''], { stores: [1, 2, 3], confVer: 5, version: 2 })))
-    const wishes = [
+    const requests = [
       { name: 'remove-peer', region_id: 2, store_id: 3 },
       { name: 'transfer-peer', region_id: 2, from_store_id: 3, to_store_id: 4 },
       { name: 'transfer-region', region_id: 2, to_store_ids: [2, 3, 4] },
@@ -256,8 +256,8 @@ describe('operators over HTTP', () => {
       { name: 'scatter-region', region_id: 2 },
       { name: 'merge-region', source_region_id: 3, target_region_id: 2 },
     ]
-    for (const wish of wishes) {
-      expect([wish, (await http('POST', '/operators', wish)).status]).toEqual([wish, 200])
+    for (const request of requests) {
+      expect([request, (await http('POST', '/operators', request)).status]).toEqual([request, 200])
       for (const id of [2, 3]) await http('DELETE', `/operators/${id}`)
     }
     await pd.close()
@@ -279,7 +279,8 @@ describe('operators over HTTP', () => {
       { name: 'split-region', region_id: 2, policy: 'guess' },
       { name: 'merge-region', source_region_id: 2, target_region_id: 3 },
     ]
-    for (const wish of wrong) expect([wish, (await http('POST', '/operators', wish)).status]).toEqual([wish, 400])
+    for (const request of wrong)
+      expect([request, (await http('POST', '/operators', request)).status]).toEqual([request, 400])
     await pd.close()
   })
 })

@@ -1,5 +1,5 @@
 import { type MethodDefinition, noTelemetry, RpcStatusError, rpcStatus } from '@stratakv/core'
-import { pdServices } from '@stratakv/pd-scheduler/edge'
+import { pdServices } from '@stratakv/pd-scheduler/service'
 import {
   etcdClusterMethods,
   etcdKvMethods,
@@ -51,14 +51,14 @@ import { type CallOptions, call, openStream } from './loopback.ts'
 import { bootstrap, key, region, report, sampleDriver, storeMeta, wholeRange } from './sample-driver.ts'
 
 async function sample(options: { bootstrapped: boolean } = { bootstrapped: true }) {
-  const made = await sampleDriver()
-  if (options.bootstrapped) await bootstrap(made.pd)
-  const services = pdServices(made.pd, { clock: made.clock, telemetry: noTelemetry() })
-  const header: RequestHeader = { clusterId: made.pd.id, senderId: 0n, callerId: '', callerComponent: '' }
+  const fixture = await sampleDriver()
+  if (options.bootstrapped) await bootstrap(fixture.pd)
+  const services = pdServices(fixture.pd, { clock: fixture.clock, telemetry: noTelemetry() })
+  const header: RequestHeader = { clusterId: fixture.pd.id, senderId: 0n, callerId: '', callerComponent: '' }
   return {
-    ...made,
+    ...fixture,
     /** Has another `pd` after a restart. */
-    driver: made,
+    driver: fixture,
     services,
     header,
     call: <Req, Res>(method: MethodDefinition<Req, Res>, request: Req, how?: CallOptions) =>
@@ -69,15 +69,15 @@ async function sample(options: { bootstrapped: boolean } = { bootstrapped: true 
 
 /** Regions 2, 3 and 4, which cover all keys and meet at `i` and `p`. */
 async function threeRegions() {
-  const made = await sample()
-  made.pd.reportRegion(report(region(2, ['', 'i'], { version: 3 })))
-  made.pd.reportRegion(report(region(3, ['i', 'p'], { version: 3 })))
-  made.pd.reportRegion(report(region(4, ['p', ''], { version: 3 })))
-  return made
+  const fixture = await sample()
+  fixture.pd.reportRegion(report(region(2, ['', 'i'], { version: 3 })))
+  fixture.pd.reportRegion(report(region(3, ['i', 'p'], { version: 3 })))
+  fixture.pd.reportRegion(report(region(4, ['p', ''], { version: 3 })))
+  return fixture
 }
 
-async function statusOf(answer: Promise<unknown>): Promise<[status: number, message: string]> {
-  const error = await answer.then(
+async function statusOf(response: Promise<unknown>): Promise<[status: number, message: string]> {
+  const error = await response.then(
     () => undefined,
     (thrown) => thrown,
   )
@@ -102,7 +102,7 @@ describe('members', () => {
 
   it('advertise the bound address once it is known', async () => {
     const { pd, call } = await sample()
-    pd.announce(['http://10.0.0.1:2379'])
+    pd.setClientUrls(['http://10.0.0.1:2379'])
     expect((await call(pdMethods.getMembers, GetMembersRequest.create())).leader?.clientUrls).toEqual([
       'http://10.0.0.1:2379',
     ])
@@ -206,8 +206,8 @@ describe('TiKV store startup', () => {
     expect((await statusOf(put({ id: 5, address: 'store1:20160', version: '6.1.0' })))[0]).toBe(rpcStatus.unknown)
     await pd.putStore(storeMeta(5))
     await pd.removeStore(5, { force: true })
-    const refused = await put({ id: 5, address: 'store5:20160', version: '6.1.0' })
-    expect(refused.header?.error?.type).toBe(ErrorType.STORE_TOMBSTONE)
+    const rejected = await put({ id: 5, address: 'store5:20160', version: '6.1.0' })
+    expect(rejected.header?.error?.type).toBe(ErrorType.STORE_TOMBSTONE)
     const stats = StoreStats.create({ storeId: 5 })
     const beat = await call(pdMethods.storeHeartbeat, StoreHeartbeatRequest.create({ header, stats }))
     expect(beat.header?.error?.type).toBe(ErrorType.STORE_TOMBSTONE)
@@ -272,10 +272,10 @@ describe('region heartbeats', () => {
   it('are accepted from a client that does not read, with the first thousand responses buffered', async () => {
     const { pd, open, header } = await sample()
     const stream = open(pdMethods.regionHeartbeat)
-    stream.roomCount = 1
+    stream.capacity = 1
     stream.send(message(region(2, wholeRange, { version: 2 }), header))
-    const refuse = (id: number) => stream.send(message(region(id, wholeRange), header))
-    for (let id = 1000; id < 3000; id++) refuse(id)
+    const reject = (id: number) => stream.send(message(region(id, wholeRange), header))
+    for (let id = 1000; id < 3000; id++) reject(id)
     expect(stream.received.length).toBe(1)
     stream.send(message(region(2, wholeRange, { version: 3 }), header))
     expect(pd.regions.byId(2)?.region.epoch.version).toBe(3)
@@ -283,7 +283,7 @@ describe('region heartbeats', () => {
     expect(stream.received.map(({ regionId }) => regionId)).toEqual([1000, 1001, 1002])
     stream.drain(Number.POSITIVE_INFINITY)
     expect(stream.received.length).toBe(1025)
-    refuse(4000)
+    reject(4000)
     expect(stream.received.at(-1)!.regionId).toBe(4000)
     await pd.close()
   })
@@ -300,13 +300,13 @@ describe('region heartbeats', () => {
     buckets.send(
       ReportBucketsRequest.create({ header, buckets: Buckets.create({ regionId: 2, version: 8, keys: [key('a')] }) }),
     )
-    const ask = (needBuckets: boolean) =>
+    const send = (needBuckets: boolean) =>
       call(pdMethods.getRegionByID, GetRegionByIDRequest.create({ header, regionId: 2, needBuckets }))
-    const reply = await ask(true)
+    const reply = await send(true)
     expect(reply.downPeers).toEqual([{ peer: pending, downSeconds: 30 }])
     expect(reply.pendingPeers).toEqual([pending])
     expect(reply.buckets?.version).toBe(8)
-    expect((await ask(false)).buckets).toBe(undefined)
+    expect((await send(false)).buckets).toBe(undefined)
     buckets.halfClose()
     expect([buckets.received.length, buckets.outcome()]).toEqual([1, 'ok'])
     await pd.close()
@@ -350,10 +350,10 @@ describe('region lookup', () => {
   })
 
   it('by several ranges at once, each region once, and holes on request', async () => {
-    const made = await threeRegions()
-    const { header } = made
-    let { services } = made
-    const ask = (ranges: [string, string][], fields: Partial<BatchScanRegionsRequest> = {}) =>
+    const fixture = await threeRegions()
+    const { header } = fixture
+    let { services } = fixture
+    const send = (ranges: [string, string][], fields: Partial<BatchScanRegionsRequest> = {}) =>
       call(
         services,
         pdMethods.batchScanRegions,
@@ -364,7 +364,7 @@ describe('region lookup', () => {
           ...fields,
         }),
       )
-    const ids = async (...args: Parameters<typeof ask>) => (await ask(...args)).regions.map((each) => each.region?.id)
+    const ids = async (...args: Parameters<typeof send>) => (await send(...args)).regions.map((each) => each.region?.id)
     expect(
       await ids([
         ['a', 'b'],
@@ -387,18 +387,18 @@ describe('region lookup', () => {
       ['a', 'q'],
       ['q', 'a'],
     ] as [string, string][]) {
-      expect((await ask([range, range])).header?.error?.message).toMatch(/must not overlap/)
+      expect((await send([range, range])).header?.error?.message).toMatch(/must not overlap/)
     }
     // The keys around region 9 have not been reported since, and their former regions are lost on restart.
-    made.pd.reportRegion(report(region(9, ['h', 'j'], { version: 9 })))
+    fixture.pd.reportRegion(report(region(9, ['h', 'j'], { version: 9 })))
     expect(await ids([['a', 'p']])).toEqual([2, 9, 3])
-    await made.driver.reopen()
-    services = pdServices(made.driver.pd, { clock: made.clock, telemetry: noTelemetry() })
-    expect((await ask([['a', 'b']])).header?.error?.type).toBe(ErrorType.REGIONS_NOT_CONTAIN_ALL_KEY_RANGE)
-    expect((await ask([['h', 'p']])).header?.error?.type).toBe(ErrorType.REGIONS_NOT_CONTAIN_ALL_KEY_RANGE)
+    await fixture.driver.reopen()
+    services = pdServices(fixture.driver.pd, { clock: fixture.clock, telemetry: noTelemetry() })
+    expect((await send([['a', 'b']])).header?.error?.type).toBe(ErrorType.REGIONS_NOT_CONTAIN_ALL_KEY_RANGE)
+    expect((await send([['h', 'p']])).header?.error?.type).toBe(ErrorType.REGIONS_NOT_CONTAIN_ALL_KEY_RANGE)
     expect(await ids([['h', 'i']])).toEqual([9])
     expect(await ids([['a', '']], { containAllKeyRange: false })).toEqual([9, 4])
-    await made.driver.pd.close()
+    await fixture.driver.pd.close()
   })
 
   it('over the QueryRegion stream of the newest client-go', async () => {
@@ -413,7 +413,7 @@ describe('region lookup', () => {
     expect([...reply.regionsById.keys()].sort()).toEqual([2, 3, 4])
     expect(reply.regionsById.get(3)?.leader?.id).toBe(300)
     expect(stream.outcome()).toBe(undefined)
-    stream.roomCount = 1
+    stream.capacity = 1
     stream.send(QueryRegionRequest.create({ header, ids: [2] }))
     expect(stream.paused).toBe(true)
     stream.drain(9)
@@ -436,11 +436,11 @@ describe('region lookup', () => {
 describe('splits', () => {
   it('allocate ids for the current region epoch', async () => {
     const { pd, call, header } = await threeRegions()
-    const ask = (of: ReturnType<typeof region>, splitCount: number) =>
+    const send = (of: ReturnType<typeof region>, splitCount: number) =>
       call(pdMethods.askBatchSplit, AskBatchSplitRequest.create({ header, region: regionToMessage(of), splitCount }))
-    const { ids } = await ask(region(3, ['i', 'p'], { version: 3 }), 2)
+    const { ids } = await send(region(3, ['i', 'p'], { version: 3 }), 2)
     expect(ids.map(({ newPeerIds }) => newPeerIds.length)).toEqual([1, 1])
-    const stale = await ask(region(3, ['i', 'p'], { version: 2 }), 1)
+    const stale = await send(region(3, ['i', 'p'], { version: 2 }), 1)
     expect(stale.header?.error?.type).toBe(ErrorType.UNKNOWN)
     await pd.close()
   })

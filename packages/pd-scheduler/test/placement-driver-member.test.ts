@@ -1,6 +1,6 @@
 import { inProcessRpc, type MethodDefinition, noTelemetry, rpcStatus } from '@stratakv/core'
 import { GroupDirectoryError, MemberChangeError, openPlacementDriver, PdNotLeaderError } from '@stratakv/pd-scheduler'
-import { memberServices } from '@stratakv/pd-scheduler/edge'
+import { memberServices } from '@stratakv/pd-scheduler/service'
 import { etcdKvMethods, pdMethods } from '@stratakv/proto'
 import { PutRequest, RangeRequest } from '@stratakv/proto/etcdserverpb'
 import { GetMembersRequest, TsoRequest } from '@stratakv/proto/pdpb'
@@ -32,11 +32,11 @@ describe('a group of members', () => {
     await group.clock.settle(first!.start(), 1000)
     await group.clock.settle(second!.start(), 1000)
     await group.clock.advance(5000)
-    expect(first!.member!.waitsFor).toBe('pd-3:2379 to answer')
+    expect(first!.member!.waitingFor).toBe('pd-3:2379 to respond')
     expect(first!.member!.members).toEqual([])
     await group.clock.settle(third!.start(), 1000)
     await group.leader()
-    await group.until(() => group.machines.every(({ member }) => member!.waitsFor === undefined))
+    await group.until(() => group.machines.every(({ member }) => member!.waitingFor === undefined))
     await group.stop()
   })
 
@@ -72,8 +72,8 @@ describe('a group of members', () => {
     const pd = leader.member!.current!
     await group.clock.settle(pd.timestamps(1), 1000)
     let syncCount = 0
-    leader.disk.onSync(({ moment, path }) => {
-      if (moment === 'after' && path.endsWith('metadata.log')) syncCount++
+    leader.disk.onSync(({ phase, path }) => {
+      if (phase === 'after' && path.endsWith('metadata.log')) syncCount++
     })
     for (let passedMs = 0; passedMs < 20_000; passedMs += 10) {
       expect(pd.tryTimestamps(1000)).toBeDefined()
@@ -245,7 +245,7 @@ describe('group members', () => {
     await group.clock.settle(moved.start({ join: [moved.address] }), 1000)
     const isKnown = () => leader.member!.members.find((member) => member.id === id)?.name === 'pd-9'
     await group.until(isKnown)
-    await group.until(() => moved.member!.waitsFor === undefined)
+    await group.until(() => moved.member!.waitingFor === undefined)
     await group.clock.settle(leader.member!.transferLeader(id), 5000)
     await group.stop()
   })
@@ -316,13 +316,13 @@ describe('member services', () => {
     const follower = group.machines.find((machine) => machine !== leader)!
     await group.until(() => follower.member!.leader !== undefined)
     const rpc = inProcessRpc({ clock: group.clock }, group.servers)
-    const ask = async <Req, Res>(method: MethodDefinition<Req, Res>, request: Req, metadata = {}) =>
+    const send = async <Req, Res>(method: MethodDefinition<Req, Res>, request: Req, metadata = {}) =>
       group.clock.settle(Promise.resolve(rpc.unary(follower.address, method, request, { metadata })), 5000)
     const [key, value] = [Uint8Array.of(1), Uint8Array.of(2)]
-    await ask(etcdKvMethods.put, PutRequest.create({ key, value }))
-    expect((await ask(etcdKvMethods.range, RangeRequest.create({ key }))).kvs).toMatchObject([{ key, value }])
+    await send(etcdKvMethods.put, PutRequest.create({ key, value }))
+    expect((await send(etcdKvMethods.range, RangeRequest.create({ key }))).kvs).toMatchObject([{ key, value }])
     // A member forwards only requests that come directly from a client.
-    const passedOn = ask(etcdKvMethods.range, RangeRequest.create({ key }), { 'pd-redirector': 'pd-9' })
+    const passedOn = send(etcdKvMethods.range, RangeRequest.create({ key }), { 'pd-redirector': 'pd-9' })
     await expect(passedOn).rejects.toMatchObject({ status: rpcStatus.unavailable, message: 'not leader' })
     await group.stop()
   })
@@ -342,12 +342,12 @@ describe('member services', () => {
       ReturnType<typeof memberServices>,
       ReturnType<typeof memberServices>,
     ]
-    const asked = GetMembersRequest.create({})
+    const requested = GetMembersRequest.create({})
     for (const services of [led, followed]) {
-      const answer = await call(services, pdMethods.getMembers, asked)
-      expect(answer.members).toHaveLength(3)
-      expect(answer.leader?.clientUrls).toEqual([`http://${leader.address}`])
-      expect(answer.header?.clusterId).toBe(leader.member!.clusterId)
+      const response = await call(services, pdMethods.getMembers, requested)
+      expect(response.members).toHaveLength(3)
+      expect(response.leader?.clientUrls).toEqual([`http://${leader.address}`])
+      expect(response.header?.clusterId).toBe(leader.member!.clusterId)
     }
     const header = { clusterId: leader.member!.clusterId!, senderId: 0n, callerId: '', callerComponent: '' }
     const request = TsoRequest.create({ header, count: 1, dcLocation: 'global' })

@@ -21,9 +21,9 @@ describe('PD options', () => {
     const sources = readdirSync(directory, { recursive: true, encoding: 'utf8' })
       .filter((name) => name.endsWith('.ts') && !name.endsWith('placement-config.ts'))
       .map((name) => readFileSync(directory + name, 'utf8'))
-    for (const [name, { isIdle }] of Object.entries(placementOptions)) {
+    for (const [name, { isIgnored }] of Object.entries(placementOptions)) {
       const isRead = sources.some((source) => new RegExp(`\\b${name}\\b`).test(source))
-      expect([name, isRead]).toEqual([name, !isIdle])
+      expect([name, isRead]).toEqual([name, !isIgnored])
     }
   })
 

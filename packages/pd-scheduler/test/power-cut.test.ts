@@ -40,10 +40,10 @@ async function lifeWithCuts(seed: number): Promise<Cut[]> {
   }
   const cuts: Cut[] = []
   const dice = random.fork('cuts')
-  const stop = disk.onSync(({ moment, kind, path, order }) => {
+  const stop = disk.onSync(({ phase, kind, path, seq }) => {
     cuts.push({
       disk: disk.clonePowerCut(dice),
-      where: `seed ${seed}, ${moment} sync ${order} of ${kind} ${path}`,
+      where: `seed ${seed}, ${phase} sync ${seq} of ${kind} ${path}`,
       acknowledged: { ...acknowledged, storeIds: [...acknowledged.storeIds] },
     })
   })

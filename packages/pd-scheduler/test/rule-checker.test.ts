@@ -8,7 +8,7 @@ import { rule, ruleIndex, ruleSet } from './sample-rules.ts'
 import { placed, type SampleView, sampleStore, sampleView } from './sample-view.ts'
 
 /** `reason: voters / learners`. */
-function shown(plan: OperatorPlan | undefined): string {
+function format(plan: OperatorPlan | undefined): string {
   if (plan === undefined) return 'nothing'
   const learners = plan.learners?.length ? ` / ${plan.learners.join(' ')}` : ''
   return `${plan.reason}: ${plan.voters.join(' ')}${learners}`
@@ -17,7 +17,7 @@ function shown(plan: OperatorPlan | undefined): string {
 const planned = (state: RegionState, view: SampleView) => checkRules(state, view.rules.of(state.region)!, view)
 
 const check = (view: SampleView, peers: string, fields: Parameters<typeof placed>[4] = {}) =>
-  shown(planned(placed(view, 10, wholeRange, peers, fields), view))
+  format(planned(placed(view, 10, wholeRange, peers, fields), view))
 
 describe('rule checker', () => {
   it('plans nothing for a region that satisfies its rules', () => {
@@ -27,7 +27,7 @@ describe('rule checker', () => {
   it('adds a missing peer on the emptiest store', () => {
     const view = sampleView(4)
     placed(view, 9, ['a', 'b'], '3', { version: 9, sizeMiB: 50 })
-    expect(shown(planned(placed(view, 10, ['b', ''], '1 2', { version: 9 }), view))).toBe('add-rule-peer: 1 2 4')
+    expect(format(planned(placed(view, 10, ['b', ''], '1 2', { version: 9 }), view))).toBe('add-rule-peer: 1 2 4')
     expect(check(sampleView(2), '1 2')).toBe('nothing')
     expect(check(sampleView(4, { enableMakeUpReplica: false }), '1 2')).toBe('nothing')
   })
@@ -61,7 +61,7 @@ describe('rule checker', () => {
     const view = sampleView(4)
     view.table.set(1, sampleStore(1, { state: 'Offline' }))
     const plan = planned(placed(view, 10, wholeRange, '1 2 3'), view)
-    expect(shown(plan)).toBe('replace-rule-offline-leader-peer: 2 3 4')
+    expect(format(plan)).toBe('replace-rule-offline-leader-peer: 2 3 4')
     expect(plan?.leaders).toEqual([2, 3])
     expect(check(view, '1 2 3 4', { confVer: 2 })).toBe('remove-orphan-peer: 2 3 4')
     view.table.delete(4)

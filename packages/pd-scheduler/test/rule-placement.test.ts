@@ -1,4 +1,4 @@
-import { below, type Peer, type Random, type StoreLabel } from '@stratakv/core'
+import { type Peer, type Random, randomBelow, type StoreLabel } from '@stratakv/core'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { withoutRules, withRules } from '../src/schedule/placement/rule-changes.ts'
@@ -12,7 +12,7 @@ const storesPerZone = 3
 const labelsOf = (id: number): StoreLabel[] =>
   id > 9 ? [{ key: 'engine', value: 'tiflash' }] : [{ key: 'zone', value: zones[id % 3]! }]
 
-interface Demand {
+interface Requirement {
   readonly role: 'leader' | 'voter' | 'follower' | 'learner'
   readonly count: number
   /** Labels that the store has to have. None: any store but the one for learners. */
@@ -20,7 +20,7 @@ interface Demand {
 }
 
 /** Rule sets to test. Each allows a leader and leaves at least one spare store per rule. */
-const wishes: readonly (readonly Demand[])[] = [
+const scenarios: readonly (readonly Requirement[])[] = [
   [{ role: 'voter', count: 3 }],
   [{ role: 'voter', count: 5 }],
   [
@@ -45,29 +45,29 @@ const wishes: readonly (readonly Demand[])[] = [
   ],
 ]
 
-function rulesFor(demands: readonly Demand[], group: string, range: object) {
-  return demands.map(({ role, count, at = '' }, index) =>
+function rulesFor(requirements: readonly Requirement[], group: string, range: object) {
+  return requirements.map(({ role, count, at = '' }, index) =>
     rule(`${role} ${count} ${at}`.trim(), { group_id: group, id: String(index), index, ...range }),
   )
 }
 
 /** Brute-force check of all assignments of peers to requirements, independent of PD's implementation. */
-function isMet(peers: readonly Peer[], leader: Peer, demands: readonly Demand[]): boolean {
+function isMet(peers: readonly Peer[], leader: Peer, requirements: readonly Requirement[]): boolean {
   const [peer, ...others] = peers
-  if (peer === undefined) return demands.every(({ count }) => count === 0)
+  if (peer === undefined) return requirements.every(({ count }) => count === 0)
   const labels = labelsOf(peer.storeId).map((label) => `${label.key}=${label.value}`)
-  return demands.some((demand, index) => {
-    const isThere = demand.at === undefined ? peer.storeId <= 9 : labels.includes(demand.at)
+  return requirements.some((requirement, index) => {
+    const isThere = requirement.at === undefined ? peer.storeId <= 9 : labels.includes(requirement.at)
     const leads = peer.id === leader.id
     const roles = peer.role === 'learner' ? ['learner'] : leads ? ['leader', 'voter'] : ['follower', 'voter']
-    if (demand.count === 0 || !isThere || !roles.includes(demand.role)) return false
-    const left = demands.map((each, at) => (at === index ? { ...each, count: each.count - 1 } : each))
+    if (requirement.count === 0 || !isThere || !roles.includes(requirement.role)) return false
+    const left = requirements.map((each, at) => (at === index ? { ...each, count: each.count - 1 } : each))
     return isMet(others, leader, left)
   })
 }
 
 function pick<T>(random: Random, items: readonly T[]): T {
-  return items[below(random, items.length)]!
+  return items[randomBelow(random, items.length)]!
 }
 
 describe('placement by rules in simulated clusters', () => {
@@ -81,30 +81,30 @@ describe('placement by rules in simulated clusters', () => {
           removePeerPerMinute: 600,
           maxMergeRegionSizeMiB: 0,
           keyType: 'raw',
-          enableJointConsensus: below(random, 4) > 0,
+          enableJointConsensus: randomBelow(random, 4) > 0,
         },
       })
       const { pd } = sample
-      const manners = { maxLatencyMs: 200, maxFillMs: 1000, failureShare: pick(random, [0, 0.2]) }
+      const manners = { maxLatencyMs: 200, maxFillMs: 1000, failureRate: pick(random, [0, 0.2]) }
       const stores = new SimulatedStores(sample, random, manners, 1)
-      await stores.start(zones.length * storesPerZone, 3 + below(random, 6), 3, labelsOf)
+      await stores.start(zones.length * storesPerZone, 3 + randomBelow(random, 6), 3, labelsOf)
       await stores.join(10, labelsOf(10))
-      const border = key('k000002')
-      let left = wishes[0]!
-      let right = wishes[0]!
+      const boundary = key('k000002')
+      let left = scenarios[0]!
+      let right = scenarios[0]!
       for (let event = 0; event < 5; event++) {
-        for (let step = below(random, 240); step > 0; step--) await stores.step()
+        for (let step = randomBelow(random, 240); step > 0; step--) await stores.step()
         const dead = [...stores.stores.values()].filter(({ isAlive }) => !isAlive)
-        const dice = below(random, 4)
+        const dice = randomBelow(random, 4)
         if (dice === 0 && dead.length === 0) {
           const isSafe = [...stores.regions.values()].every(
             ({ region }) => region.peers.filter(({ role }) => role === 'voter').length >= 3,
           )
-          if (isSafe) stores.kill(1 + below(random, 9))
+          if (isSafe) stores.kill(1 + randomBelow(random, 9))
         } else if (dice === 1) for (const { id } of dead) stores.revive(id)
         else {
-          left = pick(random, wishes)
-          right = below(random, 2) === 0 ? left : pick(random, wishes)
+          left = pick(random, scenarios)
+          right = randomBelow(random, 2) === 0 ? left : pick(random, scenarios)
           const [end, start] = ['6b303030303032', '6b303030303032']
           await pd.rules.change((set) =>
             withRules(
@@ -117,21 +117,22 @@ describe('placement by rules in simulated clusters', () => {
       for (const { id, isAlive } of stores.stores.values()) if (!isAlive) stores.revive(id)
       let quietSteps = 0
       for (let step = 0; quietSteps < 240; step++) {
-        expect(step, JSON.stringify(pd.scheduler.book.runningRecords().slice(0, 3))).toBeLessThan(20_000)
+        expect(step, JSON.stringify(pd.coordinator.operators.runningRecords().slice(0, 3))).toBeLessThan(20_000)
         await stores.step()
-        quietSteps = pd.scheduler.book.runningCount === 0 ? quietSteps + 1 : 0
+        quietSteps = pd.coordinator.operators.runningCount === 0 ? quietSteps + 1 : 0
       }
       for (const { region, leader } of stores.regions.values()) {
-        const isLeft = region.endKey.length > 0 && Buffer.compare(region.endKey, border) <= 0
-        const wish = isLeft ? left : right
-        const shown = region.peers.map(({ storeId, role }) => `${storeId} ${role}`)
-        expect(isMet(region.peers, leader, wish), `${shown}, led by ${leader.storeId}: ${JSON.stringify(wish)}`).toBe(
-          true,
-        )
+        const isLeft = region.endKey.length > 0 && Buffer.compare(region.endKey, boundary) <= 0
+        const requirements = isLeft ? left : right
+        const peers = region.peers.map(({ storeId, role }) => `${storeId} ${role}`)
+        expect(
+          isMet(region.peers, leader, requirements),
+          `${peers}, led by ${leader.storeId}: ${JSON.stringify(requirements)}`,
+        ).toBe(true)
       }
-      const { heardCount } = stores
+      const { receivedCount } = stores
       for (let step = 0; step < 240; step++) await stores.step()
-      expect(stores.heardCount).toBe(heardCount)
+      expect(stores.receivedCount).toBe(receivedCount)
       await pd.close()
     })
   })

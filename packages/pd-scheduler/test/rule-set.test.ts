@@ -22,11 +22,11 @@ describe('rule set', () => {
       inGroup('c', '2', { override: true }),
       inGroup('c', '3'),
     ]
-    const shown = (groups: Parameters<typeof ruleSet>[1]) =>
+    const format = (groups: Parameters<typeof ruleSet>[1]) =>
       new RuleIndex(ruleSet(rules, groups)).of(all)?.map(({ groupId, id }) => groupId + id)
-    expect(shown([])).toEqual(['a1', 'b1', 'c2', 'c3'])
-    expect(shown([group('b', 0, true)])).toEqual(['b1', 'c2', 'c3'])
-    expect(shown([group('c', 0, true)])).toEqual(['c2', 'c3'])
+    expect(format([])).toEqual(['a1', 'b1', 'c2', 'c3'])
+    expect(format([group('b', 0, true)])).toEqual(['b1', 'c2', 'c3'])
+    expect(format([group('c', 0, true)])).toEqual(['c2', 'c3'])
   })
 
   it('overrides only within the range of the overriding rule', () => {
@@ -38,17 +38,17 @@ describe('rule set', () => {
     expect(ids('b', 'c')).toEqual(['2'])
     expect(ids('c', '')).toEqual(['1'])
     expect(ids('a', 'bb')).toBe(undefined)
-    expect(index.borders(all)).toEqual([key('b'), key('c')])
+    expect(index.boundaries(all)).toEqual([key('b'), key('c')])
   })
 
   it('rejects rules that leave keys without a leader', () => {
-    const refused = [
+    const rejected = [
       ruleSet([]),
       ruleSet([inGroup('a', '1', { start_key: '61' })]),
       ruleSet([inGroup('a', '1', { end_key: '61' })]),
       ruleSet([rule('learner 1'), rule('follower 2')]),
       ruleSet([rule('leader 1'), rule('leader 1', { id: 'other' })]),
     ]
-    for (const set of refused) expect(() => new RuleIndex(set)).toThrow(RuleCoverageError)
+    for (const set of rejected) expect(() => new RuleIndex(set)).toThrow(RuleCoverageError)
   })
 })

@@ -18,7 +18,7 @@ export interface SampleDriver {
   pd: EmbeddedPlacementDriver
   readonly disk: MemoryDisk
   readonly clock: SimulatedClock
-  /** Stops the placement driver cleanly and starts it again. */
+  /** Stops PD cleanly and starts it again. */
   reopen(): Promise<void>
 }
 

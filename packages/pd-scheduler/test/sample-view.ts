@@ -1,16 +1,16 @@
 import type { Peer, RegionId, StoreId } from '@stratakv/core'
-import { ReportedRegions } from '../src/reported-regions.ts'
+import { RegionsInfo } from '../src/regions-info.ts'
 import { type ClusterView, noInfluence, type StoreView } from '../src/schedule/cluster-view.ts'
 import { RegionFlows } from '../src/schedule/flow/region-flows.ts'
-import { defaultRule } from '../src/schedule/placement/placement-rules.ts'
 import { noRegionLabels, type RegionLabels } from '../src/schedule/placement/region-label.ts'
+import { defaultRule } from '../src/schedule/placement/rule-manager.ts'
 import { RuleIndex } from '../src/schedule/placement/rule-set.ts'
 import { type PlacementConfig, placementConfig } from '../src/schedule/placement-config.ts'
 import { region, report } from './sample-driver.ts'
 
 export interface SampleView extends ClusterView {
   influence: ClusterView['influence']
-  readonly reported: ReportedRegions
+  readonly reported: RegionsInfo
   /** Stores by id, changed in place. */
   readonly table: Map<StoreId, StoreView>
   readonly busyRegions: Set<number>
@@ -23,7 +23,7 @@ export interface SampleView extends ClusterView {
 
 /** A cluster of `storeCount` stores that are up. There are no store limits, and no operator runs. */
 export function sampleView(storeCount: number, given: Partial<PlacementConfig> = {}): SampleView {
-  const reported = new ReportedRegions()
+  const reported = new RegionsInfo()
   const table = new Map<StoreId, StoreView>()
   const busyRegions = new Set<number>()
   const flows = new RegionFlows(() => reported.count)
@@ -49,9 +49,9 @@ export function sampleView(storeCount: number, given: Partial<PlacementConfig> =
     },
     influence: () => noInfluence,
     hasOperator: (id) => busyRegions.has(id),
-    isHeard: () => true,
-    hasRoom: () => true,
-    isFreshlySplit: () => false,
+    hasLeaderStream: () => true,
+    isWithinStoreLimit: () => true,
+    isRecentlySplit: () => false,
     lead(id, store) {
       const { region: of, approximateSizeMiB } = reported.byId(id)!
       const leader = of.peers.find(({ storeId }) => storeId === store)!
@@ -71,7 +71,7 @@ export function sampleStore(id: StoreId, fields: Partial<StoreView> = {}): Store
     availableBytes: 2 ** 39,
     snapshotCount: 0,
     weights: { leader: 1, region: 1 },
-    isSteady: true,
+    isStable: true,
     isLeaderRejected: false,
     isLeaderTransferPaused: false,
     reportedAtMs: 0,

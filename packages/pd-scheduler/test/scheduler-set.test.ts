@@ -31,39 +31,39 @@ describe('scheduler set', () => {
   it("reports a scheduler's last result and what blocks it", async () => {
     const { pd, clock } = await uneven({ leaderScheduleLimit: 4 })
     await clock.advance(1000)
-    expect(pd.scheduler.schedulers.status(leaders)).toMatchObject({
-      summary: 'leader-schedule-limit 4 is reached; 2 moves wait',
-      wantedCount: 2,
+    expect(pd.coordinator.schedulers.status(leaders)).toMatchObject({
+      summary: 'leader-schedule-limit 4 is reached; 2 moves pending',
+      pendingMoves: 2,
     })
     await pd.settings.change({ leaderScheduleLimit: 0 })
     await clock.advance(1000)
-    expect(pd.scheduler.schedulers.status(leaders).summary).toBe('leader-schedule-limit is 0')
+    expect(pd.coordinator.schedulers.status(leaders).summary).toBe('leader-schedule-limit is 0')
     await pd.close()
   })
 
   it('pauses and resumes a scheduler', async () => {
     const { pd, clock } = await uneven()
-    const { schedulers, book } = pd.scheduler
+    const { schedulers, operators } = pd.coordinator
     schedulers.pause(leaders, 60_000)
     await clock.advance(5000)
-    expect([book.countOf('leader'), schedulers.status(leaders).summary]).toEqual([0, 'it is paused'])
+    expect([operators.countOf('leader'), schedulers.status(leaders).summary]).toEqual([0, 'it is paused'])
     schedulers.pause(leaders, 0)
     await clock.advance(1000)
-    expect(book.countOf('leader')).toBe(6)
+    expect(operators.countOf('leader')).toBe(6)
     await pd.close()
   })
 
   it('keeps removed schedulers and changed options across restarts', async () => {
     const { sample } = await uneven()
-    await sample.pd.scheduler.schedulers.remove(leaders)
+    await sample.pd.coordinator.schedulers.remove(leaders)
     await sample.pd.settings.change({ leaderScheduleLimit: 9 })
     await sample.reopen()
     const { pd } = sample
     expect(pd.placement.leaderScheduleLimit).toBe(9)
-    expect(() => pd.scheduler.schedulers.status(leaders)).toThrow(SchedulerNotFoundError)
-    await pd.scheduler.schedulers.add(leaders, {})
+    expect(() => pd.coordinator.schedulers.status(leaders)).toThrow(SchedulerNotFoundError)
+    await pd.coordinator.schedulers.add(leaders, {})
     await sample.reopen()
-    expect(sample.pd.scheduler.schedulers.list().map(({ name }) => name)).toContain(leaders)
+    expect(sample.pd.coordinator.schedulers.list().map(({ name }) => name)).toContain(leaders)
     await sample.pd.close()
   })
 
@@ -82,13 +82,11 @@ describe('scheduler set', () => {
     ])
     await metadata.close()
     await sample.reopen()
-    const { schedulers } = sample.pd.scheduler
+    const { schedulers } = sample.pd.coordinator
     expect(schedulers.list().map(({ name }) => name)).toContain(leaders)
     expect(schedulers.problems).toEqual([
       expect.stringMatching(/^the saved settings of balance-leader-scheduler are invalid, so it runs with its default/),
-      expect.stringMatching(
-        /^the saved settings of evict-leader-scheduler are invalid, so it is disabled: .*"one" is/,
-      ),
+      expect.stringMatching(/^the saved settings of evict-leader-scheduler are invalid, so it is disabled: .*"one" is/),
       'the saved scheduler new-scheduler has an unknown type and is disabled',
     ])
     await sample.pd.close()
@@ -96,7 +94,7 @@ describe('scheduler set', () => {
 
   it('rejects unknown schedulers and invalid options without changing anything', async () => {
     const { pd } = await sampleDriver()
-    await expect(pd.scheduler.schedulers.add('my-scheduler', {})).rejects.toThrow(UnknownSchedulerTypeError)
+    await expect(pd.coordinator.schedulers.add('my-scheduler', {})).rejects.toThrow(UnknownSchedulerTypeError)
     await expect(pd.settings.change({ maxReplicas: 0, leaderScheduleLimit: 1 })).rejects.toThrow(
       InvalidPlacementConfigError,
     )

@@ -8,18 +8,18 @@ import type {
   StoreLabel,
   StoreStats,
 } from '@stratakv/core'
-import { below, compareBytes, fraction } from '@stratakv/core'
+import { compareBytes, randomBelow, randomFraction } from '@stratakv/core'
 import type { SeededRandom } from '@stratakv/testkit'
 import { bootstrap, region as regionAt, type SampleDriver, stats, storeMeta } from './sample-driver.ts'
 
 /** How the simulated stores execute operator steps. */
-export interface StoreManners {
+export interface StoreBehavior {
   /** Maximum delay until a step takes effect. */
   readonly maxLatencyMs: number
   /** Maximum time for a new replica to catch up. */
   readonly maxFillMs: number
   /** Fraction of steps that are lost. */
-  readonly failureShare: number
+  readonly failureRate: number
 }
 
 export interface SimulatedStore {
@@ -41,9 +41,9 @@ interface SimulatedRegion {
 }
 
 /** Any operator step except a split, which is asynchronous. */
-type DirectOperator = RegionOperator & { readonly order: Exclude<RegionOperator['order'], { readonly type: 'split' }> }
+type DirectOperator = RegionOperator & { readonly step: Exclude<RegionOperator['step'], { readonly type: 'split' }> }
 
-interface Order {
+interface PendingCommand {
   readonly dueAtMs: number
   readonly operator: RegionOperator
 }
@@ -63,19 +63,19 @@ export class SimulatedStores {
   readonly #sample: SampleDriver
   readonly #random: SeededRandom
   readonly #maxReplicas: number
-  manners: StoreManners
+  behavior: StoreBehavior
   /** Overrides for the stats that a store reports. */
   readonly health = new Map<StoreId, Partial<StoreStats>>()
   /** Number of operator steps that stores have received. */
-  heardCount = 0
-  #orders: Order[] = []
+  receivedCount = 0
+  #pendingCommands: PendingCommand[] = []
   #storesReportedAtMs = Number.NEGATIVE_INFINITY
 
-  constructor(sample: SampleDriver, random: SeededRandom, manners: StoreManners, maxReplicas = 3) {
+  constructor(sample: SampleDriver, random: SeededRandom, behavior: StoreBehavior, maxReplicas = 3) {
     this.#sample = sample
     this.#random = random
     this.#maxReplicas = maxReplicas
-    this.manners = manners
+    this.behavior = behavior
   }
 
   /**
@@ -102,7 +102,7 @@ export class SimulatedStores {
         region: { ...base, peers },
         leader: peers[0]!,
         term: firstTerm,
-        sizeMiB: 1 + below(this.#random, 60),
+        sizeMiB: 1 + randomBelow(this.#random, 60),
         filledAtMs: new Map(),
         reportedAtMs: Number.NEGATIVE_INFINITY,
         isChanged: true,
@@ -178,14 +178,14 @@ export class SimulatedStores {
   /** Advances time by half a second: stores execute due steps, elect leaders and send heartbeats. */
   async step(): Promise<void> {
     await this.#sample.clock.advance(500)
-    const due = this.#orders.filter(({ dueAtMs }) => dueAtMs <= this.now)
-    this.#orders = this.#orders.filter(({ dueAtMs }) => dueAtMs > this.now)
+    const due = this.#pendingCommands.filter(({ dueAtMs }) => dueAtMs <= this.now)
+    this.#pendingCommands = this.#pendingCommands.filter(({ dueAtMs }) => dueAtMs > this.now)
     for (const { operator } of due) {
-      const { order, regionId } = operator
-      if (order.type !== 'split') this.#carryOut({ ...operator, order })
-      else for (const key of order.keys) await this.splitAt(regionId, key)
+      const { step, regionId } = operator
+      if (step.type !== 'split') this.#execute({ ...operator, step })
+      else for (const key of step.keys) await this.splitAt(regionId, key)
     }
-    for (const each of this.regions.values()) this.#live(each)
+    for (const each of this.regions.values()) this.#advanceRegion(each)
     if (this.now - this.#storesReportedAtMs >= storeIntervalMs) {
       this.#storesReportedAtMs = this.now
       for (const { id, isAlive } of this.stores.values()) {
@@ -197,7 +197,7 @@ export class SimulatedStores {
     for (const each of [...this.regions.values()]) await this.#report(each)
   }
 
-  /** Number of peers that are really on the store, which the placement driver may not know yet. */
+  /** Number of peers that are really on the store, which PD may not know yet. */
   peerCount(id: StoreId): number {
     return [...this.regions.values()].filter(({ region }) => region.peers.some(({ storeId }) => storeId === id)).length
   }
@@ -212,13 +212,13 @@ export class SimulatedStores {
   }
 
   /** True for a peer that counts for a commit: its store is alive and it has its data. */
-  isWell(of: SimulatedRegion, peer: Peer): boolean {
+  isHealthy(of: SimulatedRegion, peer: Peer): boolean {
     return this.stores.get(peer.storeId)?.isAlive === true && (of.filledAtMs.get(peer.id) ?? 0) <= this.now
   }
 
   hasQuorum(of: SimulatedRegion): boolean {
     const majority = (peers: readonly Peer[]) =>
-      peers.length === 0 || peers.filter((peer) => this.isWell(of, peer)).length > peers.length / 2
+      peers.length === 0 || peers.filter((peer) => this.isHealthy(of, peer)).length > peers.length / 2
     const { peers } = of.region
     return (
       majority(peers.filter(({ role }) => role === 'voter' || role === 'incoming-voter')) &&
@@ -228,22 +228,22 @@ export class SimulatedStores {
 
   #listen(store: SimulatedStore): void {
     store.heartbeats = this.#sample.pd.openRegionHeartbeats(store.id, (operator) => {
-      this.heardCount++
-      if (fraction(this.#random) < this.manners.failureShare) return
-      const dueAtMs = this.now + below(this.#random, this.manners.maxLatencyMs + 1)
-      this.#orders.push({ dueAtMs, operator })
+      this.receivedCount++
+      if (randomFraction(this.#random) < this.behavior.failureRate) return
+      const dueAtMs = this.now + randomBelow(this.#random, this.behavior.maxLatencyMs + 1)
+      this.#pendingCommands.push({ dueAtMs, operator })
     })
   }
 
-  #live(each: SimulatedRegion): void {
+  #advanceRegion(each: SimulatedRegion): void {
     for (const [id, at] of each.filledAtMs) {
       if (at > this.now) continue
       each.filledAtMs.delete(id)
       each.isChanged = true
     }
     if (this.stores.get(each.leader.storeId)!.isAlive || !this.hasQuorum(each)) return
-    const candidates = each.region.peers.filter((peer) => peer.role !== 'learner' && this.isWell(each, peer))
-    if (candidates.length > 0) this.#lead(each, candidates[below(this.#random, candidates.length)]!)
+    const candidates = each.region.peers.filter((peer) => peer.role !== 'learner' && this.isHealthy(each, peer))
+    if (candidates.length > 0) this.#lead(each, candidates[randomBelow(this.#random, candidates.length)]!)
   }
 
   async #report(each: SimulatedRegion): Promise<void> {
@@ -273,41 +273,41 @@ export class SimulatedStores {
     })
   }
 
-  #carryOut({ regionId, epoch, targetPeer, order }: DirectOperator): void {
+  #execute({ regionId, epoch, targetPeer, step }: DirectOperator): void {
     const each = this.regions.get(regionId)
     if (each === undefined || each.leader.id !== targetPeer.id || !this.stores.get(targetPeer.storeId)!.isAlive) return
     const { region } = each
     if (region.epoch.confVer !== epoch.confVer || region.epoch.version !== epoch.version) return
     if (!this.hasQuorum(each)) return
-    const wellBefore = this.#wellVoters(each)
-    switch (order.type) {
+    const healthyBefore = this.#healthyVoters(each)
+    switch (step.type) {
       case 'change-peer':
-        this.#change(each, [order.change], false)
+        this.#change(each, [step.change], false)
         break
       case 'change-peers':
-        if (order.changes.length === 0) this.#leaveJoint(each)
-        else this.#change(each, order.changes, order.changes.length > 1)
+        if (step.changes.length === 0) this.#leaveJoint(each)
+        else this.#change(each, step.changes, step.changes.length > 1)
         break
       case 'transfer-leader': {
-        const target = region.peers.find(({ id }) => id === order.peer.id)
-        if (target !== undefined && target.role !== 'learner' && this.isWell(each, target)) this.#lead(each, target)
+        const target = region.peers.find(({ id }) => id === step.peer.id)
+        if (target !== undefined && target.role !== 'learner' && this.isHealthy(each, target)) this.#lead(each, target)
         break
       }
       case 'merge':
-        this.#merge(each, order.target.id)
+        this.#merge(each, step.target.id)
         break
     }
     if (!this.regions.has(regionId)) return
-    const wellAfter = this.#wellVoters(each)
-    if (wellAfter < Math.min(wellBefore, this.#maxReplicas) - 1)
+    const healthyAfter = this.#healthyVoters(each)
+    if (healthyAfter < Math.min(healthyBefore, this.#maxReplicas) - 1)
       throw new Error(
-        `region ${regionId} went from ${wellBefore} healthy voters to ${wellAfter}: ${JSON.stringify(order)}`,
+        `region ${regionId} went from ${healthyBefore} healthy voters to ${healthyAfter}: ${JSON.stringify(step)}`,
       )
-    if (!this.hasQuorum(each)) throw new Error(`region ${regionId} lost its quorum to ${JSON.stringify(order)}`)
+    if (!this.hasQuorum(each)) throw new Error(`region ${regionId} lost its quorum to ${JSON.stringify(step)}`)
   }
 
-  #wellVoters(each: SimulatedRegion): number {
-    return each.region.peers.filter((peer) => peer.role !== 'learner' && this.isWell(each, peer)).length
+  #healthyVoters(each: SimulatedRegion): number {
+    return each.region.peers.filter((peer) => peer.role !== 'learner' && this.isHealthy(each, peer)).length
   }
 
   #change(
@@ -327,7 +327,7 @@ export class SimulatedStores {
       } else if (known === undefined) {
         if (type === 'add-voter' || joint) throw new Error('a voter was added without being a learner first')
         peers = [...peers, { ...peer, role: 'learner' }]
-        each.filledAtMs.set(peer.id, this.now + below(this.#random, this.manners.maxFillMs + 1) + 1)
+        each.filledAtMs.set(peer.id, this.now + randomBelow(this.#random, this.behavior.maxFillMs + 1) + 1)
       } else if (type === 'add-voter') {
         if (known.role !== 'learner') return
         peers = withRole(joint ? 'incoming-voter' : 'voter')

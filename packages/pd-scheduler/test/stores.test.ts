@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { DuplicateStoreAddressError, InvalidStoreError, StoreTombstoneError } from '../src/errors.ts'
-import { compareVersions, formatVersion, mayJoin, parseVersion } from '../src/semantic-version.ts'
+import { compareVersions, formatVersion, isCompatibleVersion, parseVersion } from '../src/semantic-version.ts'
 import {
   defaultStoreSettings,
   disconnectedAfterMs,
   downAfterMs,
   mergeLabels,
-  StoreBook,
+  StoresInfo,
   storeStateName,
 } from '../src/stores.ts'
 import { storeMeta } from './sample-driver.ts'
@@ -14,8 +14,8 @@ import { storeMeta } from './sample-driver.ts'
 const version = (text: string) => parseVersion(text)!
 
 describe('store registry', () => {
-  function book(): StoreBook {
-    const stores = new StoreBook()
+  function storesInfo(): StoresInfo {
+    const stores = new StoresInfo()
     stores.put(storeMeta(1))
     stores.put(storeMeta(2, { state: 'offline' }))
     stores.put(storeMeta(3, { state: 'tombstone' }))
@@ -23,35 +23,35 @@ describe('store registry', () => {
   }
 
   it('rejects invalid stores', () => {
-    expect(() => book().planPut(storeMeta(0), undefined)).toThrow(InvalidStoreError)
-    expect(() => book().planPut(storeMeta(9, { version: 'six' }), undefined)).toThrow(InvalidStoreError)
-    expect(() => book().planPut(storeMeta(3), undefined)).toThrow(StoreTombstoneError)
+    expect(() => storesInfo().planPut(storeMeta(0), undefined)).toThrow(InvalidStoreError)
+    expect(() => storesInfo().planPut(storeMeta(9, { version: 'six' }), undefined)).toThrow(InvalidStoreError)
+    expect(() => storesInfo().planPut(storeMeta(3), undefined)).toThrow(StoreTombstoneError)
   })
 
   it('rejects the address of another store, unless that store is a tombstone', () => {
     for (const address of ['store1:20160', 'store2:20160']) {
-      expect(() => book().planPut(storeMeta(9, { address }), undefined)).toThrow(DuplicateStoreAddressError)
+      expect(() => storesInfo().planPut(storeMeta(9, { address }), undefined)).toThrow(DuplicateStoreAddressError)
     }
-    expect(book().planPut(storeMeta(9, { address: 'store3:20160' }), undefined).id).toBe(9)
-    expect(book().planPut(storeMeta(1, { address: 'store1:20160' }), undefined).id).toBe(1)
+    expect(storesInfo().planPut(storeMeta(9, { address: 'store3:20160' }), undefined).id).toBe(9)
+    expect(storesInfo().planPut(storeMeta(1, { address: 'store1:20160' }), undefined).id).toBe(1)
   })
 
   it('keeps the state of a store that registers again', () => {
-    expect(book().planPut(storeMeta(2, { state: 'up' }), undefined).state).toBe('offline')
+    expect(storesInfo().planPut(storeMeta(2, { state: 'up' }), undefined).state).toBe('offline')
   })
 
   it('lets a store join at the cluster version or above, and below it within the minor version', () => {
     const cluster = version('6.1.2')
     for (const joining of ['6.1.2', '6.1.0', '6.1.3-alpha', '6.2.0', '7.0.0']) {
-      expect(book().planPut(storeMeta(9, { version: joining }), cluster).version).toBe(joining)
+      expect(storesInfo().planPut(storeMeta(9, { version: joining }), cluster).version).toBe(joining)
     }
     for (const joining of ['6.0.9', '5.4.0', '']) {
-      expect(() => book().planPut(storeMeta(9, { version: joining }), cluster)).toThrow(InvalidStoreError)
+      expect(() => storesInfo().planPut(storeMeta(9, { version: joining }), cluster)).toThrow(InvalidStoreError)
     }
   })
 
   it('takes the lowest version among live stores', () => {
-    const stores = book()
+    const stores = storesInfo()
     stores.put(storeMeta(2, { version: '6.0.0' }))
     stores.put(storeMeta(3, { version: '4.0.0', state: 'tombstone' }))
     const lowest = (changed: string) => formatVersion(stores.lowestVersion(storeMeta(1, { version: changed }))!)
@@ -122,7 +122,7 @@ describe('semantic versions', () => {
     expect(formatVersion(version('6.1.0-alpha+abc'))).toBe('6.1.0-alpha')
     expect(formatVersion(version(''))).toBe('1.0.0')
     for (const text of ['6', '6.1', 'a.b.c', '6.1.0.0', ' 6.1.0']) expect(parseVersion(text)).toBe(undefined)
-    expect(mayJoin(version('6.1.0'), version('6.1.0-alpha'))).toBe(true)
-    expect(mayJoin(version('6.1.0'), version('6.0.0'))).toBe(false)
+    expect(isCompatibleVersion(version('6.1.0'), version('6.1.0-alpha'))).toBe(true)
+    expect(isCompatibleVersion(version('6.1.0'), version('6.0.0'))).toBe(false)
   })
 })

@@ -4,7 +4,7 @@ import { sampleStore } from './sample-view.ts'
 
 /** Simulates stores that execute `capacity` concurrent transfers in 20 ms each. Further transfers are queued. */
 function transfer(window: TransferWindow, capacity: number, count: number): void {
-  for (let ended = 0; ended < count; ended++) window.ended(20 * Math.max(1, window.count / capacity))
+  for (let ended = 0; ended < count; ended++) window.onTransferFinished(20 * Math.max(1, window.count / capacity))
 }
 
 describe('transfer window', () => {
@@ -23,7 +23,7 @@ describe('transfer window', () => {
     const window = new TransferWindow()
     transfer(window, 20, 300)
     // Each transfer takes five times as long, however few there are.
-    for (let ended = 0; ended < 1500; ended++) window.ended(100 * Math.max(1, window.count / 20))
+    for (let ended = 0; ended < 1500; ended++) window.onTransferFinished(100 * Math.max(1, window.count / 20))
     expect(window.count).toBeGreaterThan(20)
     expect(window.count).toBeLessThanOrEqual(51)
   })
@@ -33,10 +33,10 @@ describe('transfer window', () => {
     const counts: number[] = []
     // Clients wait for 10 ms, and longer when more than 30 leaders move at a time.
     const waitMs = (capacity: number) => 10 + Math.max(0, window.count - capacity)
-    window.note(sampleStore(1, { reportedAtMs: 1, proposeWaitMs: 10 }))
+    window.observe(sampleStore(1, { reportedAtMs: 1, proposeWaitMs: 10 }))
     for (let report = 1; report <= 40; report++) {
       transfer(window, 1000, 500)
-      window.note(sampleStore(1, { reportedAtMs: report * 10_000, proposeWaitMs: waitMs(report <= 20 ? 30 : 1000) }))
+      window.observe(sampleStore(1, { reportedAtMs: report * 10_000, proposeWaitMs: waitMs(report <= 20 ? 30 : 1000) }))
       counts.push(window.count)
     }
     expect(Math.max(...counts.slice(5, 20))).toBeLessThanOrEqual(30 + 10 + 16)
@@ -47,7 +47,7 @@ describe('transfer window', () => {
   it('never closes, and ignores a store that is slow without any transfers', () => {
     const window = new TransferWindow()
     const note = (report: number, loopDelayMs: number) =>
-      window.note(sampleStore(1, { reportedAtMs: report * 10_000, loopDelayMs }))
+      window.observe(sampleStore(1, { reportedAtMs: report * 10_000, loopDelayMs }))
     note(1, 5)
     note(2, 500)
     expect(window.slowStore).toBe(undefined)
@@ -58,7 +58,7 @@ describe('transfer window', () => {
     expect(window.slowStore).toMatchObject({ storeId: 1, measure: 'loopDelayMs' })
     expect(window.count).toBe(4)
     // The store is gone. Others report that they are healthy.
-    for (let report = 24; report < 40; report++) window.note(sampleStore(2, { reportedAtMs: report * 10_000 }))
+    for (let report = 24; report < 40; report++) window.observe(sampleStore(2, { reportedAtMs: report * 10_000 }))
     expect(window.slowStore).toBe(undefined)
     transfer(window, 1000, 2000)
     expect(window.count).toBeGreaterThan(50)
@@ -67,7 +67,7 @@ describe('transfer window', () => {
   it('is not throttled by latency from before the transfers, or during only a few of them', () => {
     const window = new TransferWindow()
     const note = (report: number, proposeWaitMs: number) =>
-      window.note(sampleStore(1, { reportedAtMs: report * 10_000, proposeWaitMs }))
+      window.observe(sampleStore(1, { reportedAtMs: report * 10_000, proposeWaitMs }))
     note(1, 10)
     // A store was restarted, and clients had to wait. Now it is back.
     transfer(window, 1000, 20)

@@ -21,13 +21,13 @@ function service() {
 describe('timestamp service', () => {
   it('responds immediately while the window lasts, and renews it in the background', async () => {
     const { tso, clock, saves } = service()
-    const first = tso.take(1)
+    const first = tso.allocate(1)
     saves[0]!.succeed()
     await first
     let last: Timestamp = await first
     for (let step = 0; step < 40; step++) {
       await clock.advance(100)
-      const next = tso.tryTake(7)
+      const next = tso.tryAllocate(7)
       expect(next !== undefined && next > last).toBe(true)
       last = next!
       saves.at(-1)!.succeed()
@@ -40,10 +40,10 @@ describe('timestamp service', () => {
   it('queues callers while a window is persisted', async () => {
     const { tso, clock, saves } = service()
     const order: Timestamp[] = []
-    const all = Array.from({ length: 20 }, () => tso.take(3).then((timestamp) => order.push(timestamp)))
+    const all = Array.from({ length: 20 }, () => tso.allocate(3).then((timestamp) => order.push(timestamp)))
     await clock.advance(500)
     expect(order).toEqual([])
-    expect(tso.tryTake(1)).toBe(undefined)
+    expect(tso.tryAllocate(1)).toBe(undefined)
     expect(saves.length).toBe(1)
     saves[0]!.succeed()
     await Promise.all(all)
@@ -53,56 +53,56 @@ describe('timestamp service', () => {
 
   it('exposes nothing of a window that is not durable yet', async () => {
     const { tso, clock, saves } = service()
-    const first = tso.take(1)
+    const first = tso.allocate(1)
     saves[0]!.succeed()
     await first
     await clock.advance(2500)
-    expect(tso.tryTake(1)).not.toBe(undefined)
+    expect(tso.tryAllocate(1)).not.toBe(undefined)
     expect(saves.length).toBe(2)
     await clock.advance(500)
-    expect(tso.tryTake(1)).toBe(undefined)
-    const waiting = tso.take(1)
+    expect(tso.tryAllocate(1)).toBe(undefined)
+    const waiting = tso.allocate(1)
     saves[1]!.succeed()
     expect(physicalMs(await waiting)).toBe(clock.unixMs())
   })
 
   it('waits for the next millisecond when the logical part is exhausted', async () => {
     const { tso, clock, saves } = service()
-    const first = tso.take(logicalCount)
+    const first = tso.allocate(logicalCount)
     saves[0]!.succeed()
     const before = physicalMs(await first)
-    const second = tso.take(logicalCount)
+    const second = tso.allocate(logicalCount)
     expect(physicalMs(await clock.settle(second, 10))).toBe(before + 1)
   })
 
   it('lets no request overtake a queued one', async () => {
     const { tso, clock, saves } = service()
-    const first = tso.take(logicalCount - 1)
+    const first = tso.allocate(logicalCount - 1)
     saves[0]!.succeed()
     await first
-    const waiting = tso.take(2)
-    // One value is left. Callers that ask for one must not take it again and again while the other caller waits.
-    expect(tso.tryTake(1)).toBe(undefined)
-    const next = tso.take(1)
+    const waiting = tso.allocate(2)
+    // One value is left. Callers that request one must not take it again and again while the other caller waits.
+    expect(tso.tryAllocate(1)).toBe(undefined)
+    const next = tso.allocate(1)
     const [large, small] = await clock.settle(Promise.all([waiting, next]), 10)
     expect(large < small).toBe(true)
   })
 
   it('serves all callers in order while the clock is behind', async () => {
     const { tso, clock, saves } = service()
-    const first = tso.take(1)
+    const first = tso.allocate(1)
     saves[0]!.succeed()
     await first
     // Each takes a whole millisecond, so each needs a forced step of its own.
     clock.stepWall(-60_000)
-    const greedy = Array.from({ length: 5 }, () => tso.take(logicalCount))
+    const greedy = Array.from({ length: 5 }, () => tso.allocate(logicalCount))
     const results = await clock.settle(Promise.all(greedy), 1000)
     expect(new Set(results.map(physicalMs)).size).toBe(5)
   })
 
   it('propagates a disk failure to all callers', async () => {
     const { tso, saves } = service()
-    const waiting = Promise.allSettled([tso.take(1), tso.take(1)])
+    const waiting = Promise.allSettled([tso.allocate(1), tso.allocate(1)])
     saves[0]!.fail(new MetadataPoisonedError('p', { cause: undefined }))
     await settled()
     saves[1]!.fail(new MetadataPoisonedError('p', { cause: undefined }))
@@ -112,16 +112,16 @@ describe('timestamp service', () => {
 
   it('rejects counts that exceed the logical range', () => {
     const { tso } = service()
-    for (const count of [0, -1, 1.5, logicalCount + 1]) expect(() => tso.tryTake(count)).toThrow(InvalidCountError)
+    for (const count of [0, -1, 1.5, logicalCount + 1]) expect(() => tso.tryAllocate(count)).toThrow(InvalidCountError)
   })
 
   it('rejects callers when it is closed', async () => {
     const { tso, saves } = service()
-    const waiting = tso.take(1)
+    const waiting = tso.allocate(1)
     const closed = tso.close()
     await expect(waiting).rejects.toBeInstanceOf(ClosedError)
     saves[0]!.succeed()
     await closed
-    expect(() => tso.tryTake(1)).toThrow(ClosedError)
+    expect(() => tso.tryAllocate(1)).toThrow(ClosedError)
   })
 })

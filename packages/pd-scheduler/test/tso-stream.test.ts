@@ -1,5 +1,5 @@
 import { noTelemetry, RpcStatusError, rpcStatus } from '@stratakv/core'
-import { pdServices } from '@stratakv/pd-scheduler/edge'
+import { pdServices } from '@stratakv/pd-scheduler/service'
 import { pdMethods } from '@stratakv/proto'
 import { TsoRequest, type TsoResponse } from '@stratakv/proto/pdpb'
 import { settled } from '@stratakv/testkit'
@@ -8,15 +8,15 @@ import { openStream } from './loopback.ts'
 import { sampleDriver } from './sample-driver.ts'
 
 async function sample() {
-  const made = await sampleDriver()
-  const services = pdServices(made.pd, { clock: made.clock, telemetry: noTelemetry() })
+  const fixture = await sampleDriver()
+  const services = pdServices(fixture.pd, { clock: fixture.clock, telemetry: noTelemetry() })
   const request = (count: number, fields: Partial<TsoRequest> = {}) =>
     TsoRequest.create({
-      header: { clusterId: made.pd.id, senderId: 0n, callerId: '', callerComponent: '' },
+      header: { clusterId: fixture.pd.id, senderId: 0n, callerId: '', callerComponent: '' },
       count,
       ...fields,
     })
-  return { ...made, request, open: () => openStream(services, pdMethods.tso) }
+  return { ...fixture, request, open: () => openStream(services, pdMethods.tso) }
 }
 
 function last(response: TsoResponse): bigint {
@@ -121,7 +121,7 @@ describe('the timestamp stream', () => {
   it('applies backpressure to a client that does not read', async () => {
     const { pd, request, open } = await sample()
     const stream = open()
-    stream.roomCount = 2
+    stream.capacity = 2
     for (let index = 0; index < 3000; index++) stream.send(request(1))
     expect(stream.received.length).toBe(2)
     expect(stream.paused).toBe(true)
@@ -134,7 +134,7 @@ describe('the timestamp stream', () => {
   it('keeps only one allocation in flight if the stream drains while it waits', async () => {
     const { pd, clock, request, open } = await sample()
     const stream = open()
-    stream.roomCount = 1
+    stream.capacity = 1
     stream.send(request(1))
     await clock.advance(10_000)
     stream.drain(1)

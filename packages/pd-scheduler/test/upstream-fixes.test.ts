@@ -1,6 +1,6 @@
 import { inProcessRpc, MiB, noTelemetry, StrataError } from '@stratakv/core'
 import { DuplicateStoreAddressError, InvalidStoreError, PdNotLeaderError } from '@stratakv/pd-scheduler'
-import { pdServices } from '@stratakv/pd-scheduler/edge'
+import { pdServices } from '@stratakv/pd-scheduler/service'
 import { pdMethods } from '@stratakv/proto'
 import { Buckets } from '@stratakv/proto/metapb'
 import { BatchScanRegionsRequest, ErrorType, GetMembersRequest, RequestHeader } from '@stratakv/proto/pdpb'
@@ -132,17 +132,19 @@ describe('members', () => {
     const start = await settle(deposed.timestamps(1))
     const secondsLater = (seconds: bigint) => start + ((seconds * 1000n) << 18n)
     group.isolate(first)
-    const saves = await settle(Promise.allSettled([deposed.skipTimestamps(secondsLater(60n)), deposed.allocateIds(1)]))
+    const saves = await settle(
+      Promise.allSettled([deposed.advanceTimestamps(secondsLater(60n)), deposed.allocateIds(1)]),
+    )
     expect(saves).toMatchObject([{ reason: expect.any(StrataError) }, { reason: expect.any(PdNotLeaderError) }])
     const second = (await group.leader()).member!
-    await settle(second.current!.skipTimestamps(secondsLater(600n)))
+    await settle(second.current!.advanceTimestamps(secondsLater(600n)))
     const id = await settle(second.current!.allocateIds(5000))
     group.heal()
     await group.clock.advance(1500)
     await settle(second.transferLeader(first.member!.self.id))
     await group.until(() => first.member!.current !== undefined)
     await expect(deposed.timestamps(1)).rejects.toThrow(StrataError)
-    await expect(deposed.skipTimestamps(secondsLater(70n))).rejects.toThrow(StrataError)
+    await expect(deposed.advanceTimestamps(secondsLater(70n))).rejects.toThrow(StrataError)
     expect(await settle(first.member!.current!.timestamps(1))).toBeGreaterThan(secondsLater(600n))
     expect(await settle(first.member!.current!.allocateIds(1))).toBeGreaterThanOrEqual(id + 5000)
     await group.stop()

@@ -1,5 +1,5 @@
 import { cpus } from 'node:os'
-import { emptyBytes, type LockedInMemory, noTelemetry, type Region, systemClock } from '@stratakv/core'
+import { emptyBytes, type MemoryLockEntry, noTelemetry, type Region, systemClock } from '@stratakv/core'
 import { encodeKey } from '@stratakv/mvcc'
 import { createLockTable } from '@stratakv/pessimistic-lock'
 
@@ -18,7 +18,7 @@ function usedBytes(): number {
   return heapUsed + external
 }
 
-function lockAt(index: number): LockedInMemory {
+function lockAt(index: number): MemoryLockEntry {
   const key = new TextEncoder().encode(`user${String(index).padStart(16, '0')}`)
   const startTs = 430_000_000_000_000_000n + BigInt(index)
   const lock = { primary: key, startTs, ttlMs: 3_000, forUpdateTs: startTs + 5n, minCommitTs: startTs + 6n }
@@ -38,8 +38,8 @@ const regions = Array.from(
 )
 const keys = Array.from({ length: lockCount }, (_, index) => lockAt(index).key)
 const before = usedBytes()
-for (const region of regions) table.observer.onBeginLeading?.(region, 6, true)
-const locksOf = (index: number) => table.ofRegion(regions[index % regionCount]!, 6)
+for (const region of regions) table.observer.onBecomeLeader?.(region, 6, true)
+const locksOf = (index: number) => table.forRegion(regions[index % regionCount]!, 6)
 
 console.log(
   `${cpus()[0]?.model}, node ${process.version}, ${lockCount} locks in ${regionCount} regions, keys of 20 bytes`,
@@ -53,7 +53,7 @@ function report(name: string, run: (index: number) => void): void {
 }
 
 report('acquire, including lock creation', (index) => {
-  if (locksOf(index).acquire([lockAt(index)]) !== 'acquired') throw new Error('a lock was refused')
+  if (locksOf(index).acquire([lockAt(index)]) !== 'acquired') throw new Error('a lock was rejected')
 })
 const bytes = usedBytes() - before
 console.log(`memory: ${(bytes / 2 ** 20).toFixed(1)} MiB, ${Math.round(bytes / lockCount)} bytes for each lock`)

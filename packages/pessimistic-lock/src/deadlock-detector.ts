@@ -25,7 +25,7 @@ export interface DeadlockDetectorOptions {
 }
 
 /** Receives the wait-for edges of this store. */
-export interface DeadlockSearch {
+export interface DeadlockDetection {
   /**
    * Registers a wait. If it closes a cycle, the listener is called, either immediately or when the detector leader
    * responds.
@@ -41,7 +41,7 @@ export interface DeadlockSearch {
  * Detects deadlocks among the transactions of a cluster. The wait-for graph lives on the detector leader: the store
  * that leads the first region, the one with the empty start key. The other stores send their waits to it.
  */
-export interface DeadlockDetector extends DeadlockSearch, DeadlockServer {
+export interface DeadlockDetector extends DeadlockDetection, DeadlockServer {
   /** Must be registered with the store, to track whether it leads the first region. */
   readonly observer: RegionObserver
   /** True if this store is the detector leader. Otherwise, streams from other stores must be rejected or closed. */
@@ -62,7 +62,7 @@ const deadlockDetectorDepsCheck = is.object<DeadlockDetectorDeps>({
   telemetry: is.telemetry,
 })
 const deadlockDetectorOptionsCheck = is.options<DeadlockDetectorOptions>({ edgeTtlMs: is.nonNegative })
-export const deadlockSearchCheck = is.implementing('DeadlockSearch', 'detect', 'cleanUpWaitFor')
+export const deadlockDetectionCheck = is.implementing('DeadlockDetection', 'detect', 'cleanUpWaitFor')
 
 /** Creates the deadlock detector of one store. */
 export function createDeadlockDetector(
@@ -91,16 +91,16 @@ export function createDeadlockDetector(
   /** The first region, if it is led here. */
   let firstId: RegionId | undefined
   let onDeadlock = (_deadlock: Deadlock) => {}
-  const stream = new LeaderStream({ link, errors, onDeadlock: (deadlock) => found(deadlock) })
+  const stream = new LeaderStream({ link, errors, onDeadlock: (deadlock) => reportDeadlock(deadlock) })
   leads.set(0)
 
-  function found(deadlock: Deadlock): void {
+  function reportDeadlock(deadlock: Deadlock): void {
     errors.add(1, 'deadlock')
     onDeadlock(deadlock)
   }
 
   /** Call when a region or its leadership has changed. */
-  function look({ id, startKey }: Region): void {
+  function updateRole({ id, startKey }: Region): void {
     const isFirst = startKey.length === 0 && led.has(id)
     if (isFirst === (id === firstId)) return
     firstId = isFirst ? id : undefined
@@ -119,27 +119,27 @@ export function createDeadlockDetector(
     return undefined
   }
 
-  function tell(request: DeadlockRequest): void {
+  function submit(request: DeadlockRequest): void {
     if (firstId === undefined) {
       stream.send(request)
       return
     }
     const deadlock = serve(request)
-    if (deadlock !== undefined) found(deadlock)
+    if (deadlock !== undefined) reportDeadlock(deadlock)
   }
 
   return {
     observer: {
-      onBeginLeading(region) {
+      onBecomeLeader(region) {
         led.add(region.id)
-        look(region)
+        updateRole(region)
       },
-      onEndLeading(region) {
+      onLoseLeadership(region) {
         led.delete(region.id)
-        look(region)
+        updateRole(region)
       },
       // A split or a merge can make another region the first one.
-      onRegionChange: ({ region }) => look(region),
+      onRegionChange: ({ region }) => updateRole(region),
     },
     get isLeader() {
       return firstId !== undefined
@@ -147,8 +147,8 @@ export function createDeadlockDetector(
     get edges() {
       return graph.edges
     },
-    detect: (edge) => tell({ type: 'detect', edge }),
-    cleanUpWaitFor: (edge) => tell({ type: 'clean-up-wait-for', edge }),
+    detect: (edge) => submit({ type: 'detect', edge }),
+    cleanUpWaitFor: (edge) => submit({ type: 'clean-up-wait-for', edge }),
     listen(listener) {
       onDeadlock = listener
     },

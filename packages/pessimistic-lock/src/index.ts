@@ -6,10 +6,10 @@
 
 export {
   createDeadlockDetector,
+  type DeadlockDetection,
   type DeadlockDetector,
   type DeadlockDetectorDeps,
   type DeadlockDetectorOptions,
-  type DeadlockSearch,
 } from './deadlock-detector.ts'
 export {
   type DeadlockLink,
@@ -27,11 +27,11 @@ export {
   type LockTableOptions,
   type RegionLock,
 } from './lock-table.ts'
-export {
-  createLockWaits,
-  type LockWaitsDeps,
-  type LockWaitsOptions,
-  type LockWaitTable,
-  type RunningWait,
-} from './lock-waits.ts'
 export { type Deadlock, WaitForGraph, type WaitForGraphOptions } from './wait-for-graph.ts'
+export {
+  createWaiterManager,
+  type RunningWait,
+  type WaiterManager,
+  type WaiterManagerDeps,
+  type WaiterManagerOptions,
+} from './waiter-manager.ts'

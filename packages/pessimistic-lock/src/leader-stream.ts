@@ -3,9 +3,9 @@ import type { DeadlockLink, DeadlockRequest, DeadlockStream } from './deadlock-l
 import type { Deadlock } from './wait-for-graph.ts'
 
 /** Maximum number of requests queued for a stream. Further ones are dropped. */
-const maxQueueCount = 10_000
+const maxQueueLength = 10_000
 /** Maximum attempts per request. The first stream may go to a store that is no longer the leader. */
-const maxTryCount = 2
+const maxAttempts = 2
 
 export interface LeaderStreamDeps {
   readonly link: DeadlockLink
@@ -31,7 +31,7 @@ export class LeaderStream {
   }
 
   send(request: DeadlockRequest): void {
-    if (this.#queue.length >= maxQueueCount) {
+    if (this.#queue.length >= maxQueueLength) {
       this.#deps.errors.add(1, 'dropped')
       return
     }
@@ -61,7 +61,7 @@ export class LeaderStream {
       this.#stream = undefined
       failedCount++
       // The other requests have waited for the same stream.
-      if (failedCount === maxTryCount) this.#drop()
+      if (failedCount === maxAttempts) this.#drop()
     }
     this.#isSending = false
   }

@@ -1,18 +1,18 @@
-import type { Gauge, LockedInMemory, MemoryLock, Timestamp } from '@stratakv/core'
+import type { Gauge, MemoryLock, MemoryLockEntry, Timestamp } from '@stratakv/core'
 import { hashKey } from '@stratakv/mvcc'
 
 /** Overhead counted per lock, in addition to its key and primary: the size of TiKV's struct. */
 const structBytes = 48
 
 /** The size of a lock, as TiKV counts it. */
-function bytesOf({ key, lock }: LockedInMemory): number {
+function bytesOf({ key, lock }: MemoryLockEntry): number {
   return key.length + lock.primary.length + structBytes
 }
 
 /** One lock. Its key and its primary are in one array, because every array costs 230 bytes of overhead. */
 export class LockEntry {
   /** The map that the lock is in. `undefined` when the lock was removed, replaced or dropped. */
-  home: LockMap | undefined
+  owner: LockMap | undefined
   /** Another lock whose key has the same hash. */
   next: LockEntry | undefined
   /** Number of removals that have begun and not ended. */
@@ -26,7 +26,7 @@ export class LockEntry {
   readonly #forUpdateTs: Timestamp
   readonly #minCommitTs: Timestamp
 
-  constructor(hash: number, locked: LockedInMemory) {
+  constructor(hash: number, locked: MemoryLockEntry) {
     const { key, lock } = locked
     this.hash = hash
     this.bytes = bytesOf(locked)
@@ -56,9 +56,9 @@ export class LockEntry {
     }
   }
 
-  isOn(key: Uint8Array): boolean {
+  hasKey(key: Uint8Array): boolean {
     if (key.length !== this.#keyLength) return false
-    // From the end, where neighbouring keys differ.
+    // From the end, where neighboring keys differ.
     for (let at = key.length - 1; at >= 0; at--) if (key[at] !== this.#keyAndPrimary[at]) return false
     return true
   }
@@ -105,14 +105,14 @@ export class LockMap {
   }
 
   /** The bytes by which these locks would make the map grow. The result is too large if a key is there twice, which no command does. */
-  growthBytes(locks: readonly LockedInMemory[]): number {
+  growthBytes(locks: readonly MemoryLockEntry[]): number {
     let growthBytes = 0
     for (const locked of locks) growthBytes += bytesOf(locked) - (this.get(locked.key)?.bytes ?? 0)
     return growthBytes
   }
 
   /** Copies the buffers. */
-  put(locked: LockedInMemory): void {
+  put(locked: MemoryLockEntry): void {
     const hash = hashOf(locked.key)
     const replaced = this.#find(hash, locked.key)
     if (replaced !== undefined) this.delete(replaced)
@@ -128,7 +128,7 @@ export class LockMap {
     } else if (entry.next !== undefined) this.#first.set(entry.hash, entry.next)
     else this.#first.delete(entry.hash)
     entry.next = undefined
-    entry.home = undefined
+    entry.owner = undefined
     this.#count(-entry.bytes)
   }
 
@@ -138,7 +138,7 @@ export class LockMap {
   }
 
   clear(): void {
-    for (const entry of this.all()) entry.home = undefined
+    for (const entry of this.all()) entry.owner = undefined
     this.#first.clear()
     this.#count(-this.#bytes)
   }
@@ -152,13 +152,13 @@ export class LockMap {
 
   #find(hash: number, key: Uint8Array): LockEntry | undefined {
     let entry = this.#first.get(hash)
-    while (entry !== undefined && !entry.isOn(key)) entry = entry.next
+    while (entry !== undefined && !entry.hasKey(key)) entry = entry.next
     return entry
   }
 
   #add(entry: LockEntry): void {
     entry.next = this.#first.get(entry.hash)
-    entry.home = this
+    entry.owner = this
     this.#first.set(entry.hash, entry)
     this.#count(entry.bytes)
   }

@@ -2,7 +2,7 @@ import {
   checkArgument,
   is,
   keyInRange,
-  type LockedInMemory,
+  type MemoryLockEntry,
   type MemoryLocks,
   type MemoryLockTable,
   type Modify,
@@ -12,11 +12,11 @@ import {
   type RegionObserver,
   type Telemetry,
   type Term,
-  type WriteBeforeHandOver,
+  type WriteBeforeHandover,
 } from '@stratakv/core'
 import { encodeLock, lockFromMemory } from '@stratakv/mvcc'
 import { LockMap, LockMemory } from './lock-map.ts'
-import { type AcquireLocks, LedRegion, outdatedLocks } from './region-locks.ts'
+import { type AcquireLocks, LedRegion, staleLocks } from './region-locks.ts'
 
 // In-memory locks must follow their region but are not in its log. The cases below are where that could go wrong.
 // "Handover" means a leader transfer or a merge. TiKV's components/raftstore/src/store/txn_ext.rs solves the same
@@ -49,14 +49,14 @@ export interface LockTableDeps {
  * see the README.
  */
 export interface LockTableOptions {
-  /** Greatest size of the locks in one region. Locks beyond it are refused, so that they are written to disk. Default: 512 KiB. */
+  /** Maximum size of the locks in one region. Locks beyond it are rejected, so that they are written to disk. Default: 512 KiB. */
   readonly maxRegionBytes?: number
   /** The same for all regions together. Default: 100 MiB. */
   readonly maxTotalBytes?: number
 }
 
-/** A lock in memory, and the region that it is in. */
-export interface RegionLock extends LockedInMemory {
+/** An in-memory lock, and the region that it is in. */
+export interface RegionLock extends MemoryLockEntry {
   readonly regionId: RegionId
 }
 
@@ -69,8 +69,8 @@ export interface LockTable extends MemoryLockTable {
  * Size limit of one write before a handover, in keys and values. Half of the smallest `raftstore.raft-entry-max-size`
  * that is in use.
  */
-const maxHandOverWriteBytes = 512 * 1024
-const regionBytesMaxDefault = 512 * 1024
+const maxHandoverWriteBytes = 512 * 1024
+const defaultMaxRegionBytes = 512 * 1024
 
 const lockTableDepsCheck = is.object<LockTableDeps>({ telemetry: is.telemetry })
 const lockTableOptionsCheck = is.options<LockTableOptions>({
@@ -86,7 +86,7 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
   checkArgument('deps', deps, lockTableDepsCheck)
   checkArgument('options', options, lockTableOptionsCheck)
   const { telemetry } = deps
-  const { maxRegionBytes = regionBytesMaxDefault, maxTotalBytes = 100 * 1024 * 1024 } = options
+  const { maxRegionBytes = defaultMaxRegionBytes, maxTotalBytes = 100 * 1024 * 1024 } = options
   const acquired = telemetry.counter({
     name: 'tikv_in_memory_pessimistic_locking',
     help: 'In-memory pessimistic lock requests by result: success, or full if the memory limit was reached.',
@@ -107,7 +107,7 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
     if (memory.usedBytes + growthBytes > maxTotalBytes) for (const regionId of unclaimed.keys()) dropUnclaimed(regionId)
     if (entries.bytes + growthBytes > maxRegionBytes || memory.usedBytes + growthBytes > maxTotalBytes) {
       acquired.add(1, 'full')
-      return 'refused'
+      return 'rejected'
     }
     for (const locked of locks) entries.put(locked)
     acquired.add(1, 'success')
@@ -143,7 +143,7 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
   }
 
   const observer: RegionObserver = {
-    onBeginLeading(region: Region, term: Term, isFirst: boolean) {
+    onBecomeLeader(region: Region, term: Term, isFirst: boolean) {
       endLeading(region)
       if (!isFirst) dropUnclaimed(region.id)
       const entries = unclaimed.get(region.id) ?? new LockMap(memory)
@@ -151,7 +151,7 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
       led.set(region.id, new LedRegion(region, term, entries, acquire))
     },
 
-    onEndLeading: endLeading,
+    onLoseLeadership: endLeading,
 
     onRegionChange(change: RegionChange) {
       const { region } = change
@@ -164,7 +164,7 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
       if (change.type === 'split') moveToCreated(changed, change.created)
     },
 
-    beforeHandOver({ id }: Region, write: WriteBeforeHandOver) {
+    beforeHandover({ id }: Region, write: WriteBeforeHandover) {
       const leaving = led.get(id)
       if (leaving === undefined) return
       leaving.isHandingOver = true
@@ -174,7 +174,7 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
       return writes.length === 0 ? undefined : Promise.all(writes).then(() => {})
     },
 
-    onHandOverEnd({ id }: Region) {
+    onHandoverAborted({ id }: Region) {
       const kept = led.get(id)
       if (kept !== undefined) kept.isHandingOver = false
     },
@@ -183,12 +183,12 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
   return {
     observer,
 
-    ofRegion(region: Region, term: Term): MemoryLocks {
+    forRegion(region: Region, term: Term): MemoryLocks {
       const known = led.get(region.id)
-      return known?.term === term ? known.locksFor(region) : outdatedLocks
+      return known?.term === term ? known.locksFor(region) : staleLocks
     },
 
-    forgetRange(start: Uint8Array, end: Uint8Array): void {
+    removeRange(start: Uint8Array, end: Uint8Array): void {
       for (const entries of [...[...led.values()].map((region) => region.entries), ...unclaimed.values()]) {
         for (const entry of [...entries.all()]) if (keyInRange(entry.key, start, end)) entries.delete(entry)
       }
@@ -196,12 +196,12 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
 
     locks: () =>
       [...led].flatMap(([regionId, { entries }]) =>
-        [...entries.all()].map(({ key, lock }: LockedInMemory) => ({ regionId, key, lock })),
+        [...entries.all()].map(({ key, lock }: MemoryLockEntry) => ({ regionId, key, lock })),
       ),
   }
 }
 
-/** The locks as they are stored, in writes of bounded size. Locks whose removal is under way are left out. */
+/** The locks as they are stored, in writes of bounded size. Locks whose removal is in flight are left out. */
 function lockRecords(entries: LockMap): readonly (readonly Modify[])[] {
   const writes: Modify[][] = []
   let writeBytes = Number.POSITIVE_INFINITY
@@ -209,7 +209,7 @@ function lockRecords(entries: LockMap): readonly (readonly Modify[])[] {
     if (removalCount > 0) continue
     const value = encodeLock(lockFromMemory(lock))
     writeBytes += key.length + value.length
-    if (writeBytes > maxHandOverWriteBytes) {
+    if (writeBytes > maxHandoverWriteBytes) {
       writes.push([])
       writeBytes = key.length + value.length
     }

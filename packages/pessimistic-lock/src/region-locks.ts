@@ -5,11 +5,11 @@ import {
   EpochNotMatchError,
   is,
   keyInRange,
-  type LockedInMemory,
   type LockRemoval,
-  lockedInMemoryCheck,
   type MemoryLock,
+  type MemoryLockEntry,
   type MemoryLocks,
+  memoryLockEntryCheck,
   type Region,
   StaleCommandError,
   type Term,
@@ -17,7 +17,7 @@ import {
 import type { LockEntry, LockMap } from './lock-map.ts'
 
 /** Puts all locks into a region's map, or none if they exceed the memory limit. */
-export type AcquireLocks = (entries: LockMap, locks: readonly LockedInMemory[]) => 'acquired' | 'refused'
+export type AcquireLocks = (entries: LockMap, locks: readonly MemoryLockEntry[]) => 'acquired' | 'rejected'
 
 /** A region that this store leads, in one term. */
 export class LedRegion {
@@ -55,7 +55,7 @@ export class LedRegion {
   }
 }
 
-const locksCheck = is.arrayOf(lockedInMemoryCheck)
+const locksCheck = is.arrayOf(memoryLockEntryCheck)
 
 class RegionLocks implements MemoryLocks {
   readonly supports = { holds: true }
@@ -72,7 +72,7 @@ class RegionLocks implements MemoryLocks {
     return this.#entries().get(key)?.lock
   }
 
-  scan(start: Uint8Array, end: Uint8Array, limit: number): readonly LockedInMemory[] {
+  scan(start: Uint8Array, end: Uint8Array, limit: number): readonly MemoryLockEntry[] {
     checkBytes('start', start)
     checkBytes('end', end)
     checkArgument('limit', limit, is.nonNegative)
@@ -87,15 +87,15 @@ class RegionLocks implements MemoryLocks {
     return found.slice(0, limit).map(({ key, entry }) => ({ key, lock: entry.lock }))
   }
 
-  acquire(locks: readonly LockedInMemory[]): 'acquired' | 'refused' {
+  acquire(locks: readonly MemoryLockEntry[]): 'acquired' | 'rejected' {
     checkArgument('locks', locks, locksCheck)
     const { isLed, isHandingOver, entries } = this.#led
-    return isLed && !isHandingOver && this.#isCurrent ? this.#led.acquire(entries, locks) : 'refused'
+    return isLed && !isHandingOver && this.#isCurrent ? this.#led.acquire(entries, locks) : 'rejected'
   }
 
   beginRemoval(keys: readonly Uint8Array[]): LockRemoval | undefined {
     checkArgument('keys', keys, is.byteArrays)
-    // The version is not checked. If it has changed, the write will be refused, and the removal undone.
+    // The version is not checked. If it has changed, the write will be rejected, and the removal undone.
     let removed: LockEntry[] | undefined
     for (const key of keys) {
       const entry = this.#led.entries.get(key)
@@ -121,7 +121,7 @@ class RegionLocks implements MemoryLocks {
 function removalOf(entries: readonly LockEntry[]): LockRemoval {
   return {
     finish() {
-      for (const entry of entries) entry.home?.delete(entry)
+      for (const entry of entries) entry.owner?.delete(entry)
     },
     undo() {
       for (const entry of entries) entry.removalCount--
@@ -129,16 +129,16 @@ function removalOf(entries: readonly LockEntry[]): LockRemoval {
   }
 }
 
-const refuse = (): never => {
+const throwStale = (): never => {
   throw new StaleCommandError()
 }
 
 /** For callers whose term is one in which this store no longer leads the region. */
-export const outdatedLocks: MemoryLocks = {
+export const staleLocks: MemoryLocks = {
   supports: { holds: true },
-  get: refuse,
-  scan: refuse,
-  acquire: () => 'refused',
+  get: throwStale,
+  scan: throwStale,
+  acquire: () => 'rejected',
   // No lock on these keys can have been acquired in the new term, because the removing command holds their latches.
   beginRemoval: () => undefined,
 }

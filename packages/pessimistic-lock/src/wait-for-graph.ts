@@ -22,7 +22,7 @@ export interface WaitForGraphOptions {
 interface Waiting {
   /** One for each key. */
   readonly edges: WaitForEdge[]
-  toldAt: Instant
+  registeredAt: Instant
 }
 
 const waitForGraphOptionsCheck = is.options<WaitForGraphOptions>({
@@ -95,14 +95,14 @@ export class WaitForGraph {
     if (old !== undefined && this.#isExpired(old, now)) this.#delete(edge.startTs, edge.waitsForTs)
     let targets = this.#waiting.get(edge.startTs)
     let waiting = targets?.get(edge.waitsForTs)
-    if (waiting !== undefined) waiting.toldAt = now
+    if (waiting !== undefined) waiting.registeredAt = now
     if (waiting?.edges.some(({ keyHash }) => keyHash === edge.keyHash) || this.#edgeCount >= this.#maxEdgeCount) return
     if (targets === undefined) {
       targets = new Map()
       this.#waiting.set(edge.startTs, targets)
     }
     if (waiting === undefined) {
-      waiting = { edges: [], toldAt: now }
+      waiting = { edges: [], registeredAt: now }
       targets.set(edge.waitsForTs, waiting)
     }
     waiting.edges.push(edge)
@@ -119,7 +119,7 @@ export class WaitForGraph {
   /** A path of wait-for edges from `from` to `to`, if there is one. */
   #path(from: Timestamp, to: Timestamp, now: Instant): readonly WaitForEdge[] | undefined {
     /** The edge by which the search reached each transaction. */
-    const cameBy = new Map<Timestamp, WaitForEdge | undefined>([[from, undefined]])
+    const reachedBy = new Map<Timestamp, WaitForEdge | undefined>([[from, undefined]])
     const open = [from]
     for (let at = open.pop(); at !== undefined; at = open.pop()) {
       for (const [next, waiting] of this.#waiting.get(at) ?? []) {
@@ -127,19 +127,19 @@ export class WaitForGraph {
         const edge = waiting.edges[0]!
         if (next === to) {
           const path = [edge]
-          for (let step = cameBy.get(at); step !== undefined; step = cameBy.get(step.startTs)) path.push(step)
+          for (let step = reachedBy.get(at); step !== undefined; step = reachedBy.get(step.startTs)) path.push(step)
           return path.reverse()
         }
-        if (cameBy.has(next)) continue
-        cameBy.set(next, edge)
+        if (reachedBy.has(next)) continue
+        reachedBy.set(next, edge)
         open.push(next)
       }
     }
     return undefined
   }
 
-  #isExpired({ toldAt }: Waiting, now: Instant): boolean {
-    return now - toldAt >= this.edgeTtlMs
+  #isExpired({ registeredAt }: Waiting, now: Instant): boolean {
+    return now - registeredAt >= this.edgeTtlMs
   }
 
   /** Deletes expired edges, at most once per TTL, so each edge is visited about twice. */

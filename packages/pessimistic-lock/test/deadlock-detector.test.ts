@@ -1,7 +1,7 @@
 import { noTelemetry } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
 import {
-  createLockWaits,
+  createWaiterManager,
   type Deadlock,
   type DeadlockLink,
   type DeadlockRequest,
@@ -22,10 +22,10 @@ function scriptedLink() {
   const nameOf = (request: DeadlockRequest) =>
     request.type === 'clean-up' ? `clean-up ${request.startTs}` : `${request.type} ${request.edge.startTs}`
   const link: DeadlockLink = {
-    async connect(asked) {
+    async connect(next) {
       script.connectCount++
       await script.wait
-      listener = asked
+      listener = next
       if (!script.isFound) return undefined
       return {
         send(request) {
@@ -46,8 +46,8 @@ describe('the deadlock detector', () => {
     const link = inProcessDeadlockLink(stores)
     const [first, second] = [openDetector(clock, link).detector, openDetector(clock, link).detector]
     stores.push(first, second)
-    first.observer.onBeginLeading?.(wholeRegion, 6, true)
-    const waitsOf = (detector: typeof first) => createLockWaits({ clock, detector, telemetry: noTelemetry() })
+    first.observer.onBecomeLeader?.(wholeRegion, 6, true)
+    const waitsOf = (detector: typeof first) => createWaiterManager({ clock, detector, telemetry: noTelemetry() })
     const wait = (startTs: bigint, key: string, lockTs: bigint) => ({
       ...{ key: text(key), startTs, lockTs, deadline: 900, isFirstLock: false, tag: text('') },
     })
@@ -83,8 +83,8 @@ describe('the deadlock detector', () => {
   it('clears all waits when it loses its role', () => {
     const detector = openLeader(simulatedClock())
     detector.detect(edgeOf(2n, 1n))
-    detector.observer.onEndLeading?.(wholeRegion)
-    detector.observer.onBeginLeading?.(wholeRegion, 8, false)
+    detector.observer.onLoseLeadership?.(wholeRegion)
+    detector.observer.onBecomeLeader?.(wholeRegion, 8, false)
     expect(detector.edges).toEqual([])
   })
 
@@ -179,7 +179,7 @@ describe('a store that sends its waits to the detector leader', () => {
     const { link, sent } = scriptedLink()
     const { detector } = openDetector(simulatedClock(), link)
     detector.detect(edgeOf(1n, 9n))
-    detector.observer.onBeginLeading?.(wholeRegion, 8, false)
+    detector.observer.onBecomeLeader?.(wholeRegion, 8, false)
     await settled()
     expect(sent).toEqual(['close'])
     detector.detect(edgeOf(2n, 9n))

@@ -46,7 +46,7 @@ async function pause(count: number): Promise<void> {
 /** What the commands know of a key: the transaction that has locked it, if any. */
 interface Known {
   startTs: bigint | undefined
-  /** The lock may be gone, because its store had no time to write it, or because a removal was refused. */
+  /** The lock may be gone, because its store had no time to write it, or because a removal was rejected. */
   mayBeLost: boolean
 }
 
@@ -65,9 +65,9 @@ class History {
       // Some steps are impossible in the current state. They fail, and change nothing.
       else this.#running.push(this.#changeRegions(step).catch(() => {}))
     }
-    for (const key of keyNames) this.#begin(key, 'look', 0)
+    for (const key of keyNames) this.#begin(key, 'read', 0)
     await Promise.all(this.#running)
-    for (const key of keyNames) this.#begin(key, 'look', 0)
+    for (const key of keyNames) this.#begin(key, 'read', 0)
     await Promise.all(this.#running)
   }
 
@@ -80,8 +80,8 @@ class History {
     const region = regions.regions[step.regionAt % regions.regions.length]!
     const neighbour = regions.regions.find(({ startKey }) => startKey.length > 0 && startKey[0] === region.endKey[0])
     if (step.type === 'transfer') return regions.transferAway(region.id)
-    if (step.type === 'aborted transfer') return regions.offerInVain(region.id)
-    if (step.type === 'aborted merge') return regions.mergeInVain(region.id)
+    if (step.type === 'aborted transfer') return regions.failTransfer(region.id)
+    if (step.type === 'aborted merge') return regions.failMerge(region.id)
     if (step.type === 'merge' && neighbour !== undefined) return regions.merge(region.id, neighbour.id)
     if (step.type === 'win') return regions.winLeadership(region.id)
     if (step.type !== 'lose') return
@@ -93,7 +93,7 @@ class History {
     return this.#store.regions.regions.find(({ startKey, endKey }) => keyInRange(text(key), startKey, endKey))!
   }
 
-  #begin(key: string, type: 'lock' | 'unlock' | 'look', pauseCount: number): void {
+  #begin(key: string, type: 'lock' | 'unlock' | 'read', pauseCount: number): void {
     const done = (this.#latches.get(key) ?? Promise.resolve()).then(async () => {
       try {
         await this.#command(key, type, pauseCount)
@@ -106,21 +106,21 @@ class History {
     this.#running.push(done)
   }
 
-  /** Does what the commands of a store do: takes a snapshot, reads the lock in memory and on disk, and changes it. */
-  async #command(name: string, type: 'lock' | 'unlock' | 'look', pauseCount: number): Promise<void> {
+  /** Does what the commands of a store do: takes a snapshot, reads the in-memory lock and on disk, and changes it. */
+  async #command(name: string, type: 'lock' | 'unlock' | 'read', pauseCount: number): Promise<void> {
     const { regions, table } = this.#store
     const [key, known, { id: regionId, epoch }] = [text(name), this.#known.get(name)!, this.#regionOf(name)]
     const isHere = this.#isLedHere(regionId)
     const kv = isHere ? regions : regions.elsewhere
     const snapshot = await kv.snapshot({ regionId, epoch })
-    const locks = isHere ? table.ofRegion(snapshot.region, snapshot.term) : noMemoryLocks()
+    const locks = isHere ? table.forRegion(snapshot.region, snapshot.term) : noMemoryLocks()
     const record = await snapshot.get('lock', key)
     snapshot.release()
     await pause(pauseCount)
     const startTs = locks.get(key)?.startTs ?? (record && decodeLock(record).startTs)
     if (startTs !== undefined || !known.mayBeLost) expect([name, startTs]).toEqual([name, known.startTs])
     known.startTs = startTs
-    if (type === 'look' || (type === 'lock') === (startTs !== undefined)) return
+    if (type === 'read' || (type === 'lock') === (startTs !== undefined)) return
 
     const lock = lockOf(BigInt(this.#nextId++))
     if (type === 'lock' && locks.acquire([{ key, lock }]) === 'acquired') {

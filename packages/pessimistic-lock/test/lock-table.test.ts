@@ -26,7 +26,7 @@ describe('the lock table', () => {
     acquire(locks, 'abc')
     expect(size()).toBe(52)
     acquire(locks, 'def')
-    expect(acquire(locks, 'ghi')).toBe('refused')
+    expect(acquire(locks, 'ghi')).toBe('rejected')
     expect(size()).toBe(104)
     expect(values['tikv_in_memory_pessimistic_locking success']).toBe(3)
     expect(values['tikv_in_memory_pessimistic_locking full']).toBe(1)
@@ -47,7 +47,7 @@ describe('the lock table', () => {
     const { table, locksOf, regions } = openLockedRegions()
     acquire(locksOf(regionId), 'a', 'b', 'x', 'z')
     await regions.split(regionId, text('m'), ids)
-    table.forgetRange(text('b'), text('z'))
+    table.removeRange(text('b'), text('z'))
     expect(table.locks().map(({ key }) => key)).toEqual(expect.arrayContaining([text('a'), text('z')]))
     expect(table.locks()).toHaveLength(2)
   })
@@ -80,7 +80,7 @@ describe('a region during a leader transfer', () => {
     expect(acquire(locksOf(regionId), ...keys)).toBe('acquired')
     const writeCounts: number[] = []
     const region = regions.regions[0]!
-    await table.observer.beforeHandOver?.(region, (changes) => {
+    await table.observer.beforeHandover?.(region, (changes) => {
       writeCounts.push(changes.length)
       return regions.write({ regionId }, changes)
     })
@@ -117,7 +117,7 @@ describe('a region during a leader transfer', () => {
     const locks = locksOf(regionId)
     acquire(locks, 'a')
     const moved = regions.transferAway(regionId)
-    expect(acquire(locks, 'b')).toBe('refused')
+    expect(acquire(locks, 'b')).toBe('rejected')
     expect(keysOf(locks)).toBe('a')
     await moved
   })
@@ -126,7 +126,7 @@ describe('a region during a leader transfer', () => {
     const { locksOf, regions, writtenLock } = openLockedRegions()
     const locks = locksOf(regionId)
     acquire(locks, 'a')
-    await regions.offerInVain(regionId)
+    await regions.failTransfer(regionId)
     expect(acquire(locks, 'b')).toBe('acquired')
     expect(keysOf(locks)).toBe('a b')
     expect(writtenLock(regions, regionId, 'a')).toBe(10n)
@@ -164,7 +164,7 @@ describe('a region that is split', () => {
     await regions.split(regionId, text('m'), ids)
     expect(() => locks.get(text('a'))).toThrow(EpochNotMatchError)
     expect(() => keysOf(locks)).toThrow(EpochNotMatchError)
-    expect(acquire(locks, 'b')).toBe('refused')
+    expect(acquire(locks, 'b')).toBe('rejected')
   })
 
   it('finishes earlier removals, wherever the lock is now', async () => {
@@ -172,11 +172,11 @@ describe('a region that is split', () => {
     const locks = locksOf(regionId)
     acquire(locks, 'a', 'b', 'y', 'z')
     const written = locks.beginRemoval([text('a'), text('z')])
-    const refused = locks.beginRemoval([text('b'), text('y')])
+    const rejected = locks.beginRemoval([text('b'), text('y')])
     await regions.split(regionId, text('m'), ids)
     expect(keysOf(locksOf(5))).toBe('a b')
     written?.finish()
-    refused?.undo()
+    rejected?.undo()
     expect(keysOf(locksOf(5))).toBe('b')
     expect(keysOf(locksOf(regionId))).toBe('y')
     await regions.transferAway(5)
@@ -191,9 +191,9 @@ describe('a region that is split', () => {
     const region = { ...wholeRegion, startKey: text('m'), epoch: { confVer: 1, version: 2 } }
     table.observer.onRegionChange?.({ type: 'split', region, created: [created] })
     expect(values.tikv_pessimistic_lock_memory_size).toBe(100)
-    table.observer.onBeginLeading?.(created, 8, false)
+    table.observer.onBecomeLeader?.(created, 8, false)
     expect(values.tikv_pessimistic_lock_memory_size).toBe(50)
-    expect(keysOf(table.ofRegion(created, 8))).toBe('')
+    expect(keysOf(table.forRegion(created, 8))).toBe('')
     expect(regions.regions).toHaveLength(1)
   })
 
@@ -203,7 +203,7 @@ describe('a region that is split', () => {
     const created = { ...wholeRegion, id: 5, endKey: text('m') }
     const region = { ...wholeRegion, startKey: text('m'), epoch: { confVer: 1, version: 2 } }
     table.observer.onRegionChange?.({ type: 'split', region, created: [created] })
-    expect(acquire(table.ofRegion(region, 5), 'x', 'y')).toBe('acquired')
+    expect(acquire(table.forRegion(region, 5), 'x', 'y')).toBe('acquired')
   })
 })
 
@@ -223,7 +223,7 @@ describe('a region that is merged', () => {
   it('accepts locks again when the merge is rolled back', async () => {
     const { locksOf, regions } = openLockedRegions()
     acquire(locksOf(regionId), 'a')
-    await regions.mergeInVain(regionId)
+    await regions.failMerge(regionId)
     expect(acquire(locksOf(regionId), 'b')).toBe('acquired')
     expect(keysOf(locksOf(regionId))).toBe('a b')
   })
@@ -245,15 +245,15 @@ describe('a region whose leadership is lost', () => {
     removal?.finish()
     expect(keysOf(locksOf(regionId))).toBe('b')
     expect(() => locks.get(text('a'))).toThrow(StaleCommandError)
-    expect(acquire(locks, 'c')).toBe('refused')
+    expect(acquire(locks, 'c')).toBe('rejected')
   })
 
   it('returns no locks to a command from another term', () => {
     const { table } = openLockedRegions()
-    const locks = table.ofRegion(wholeRegion, 4)
+    const locks = table.forRegion(wholeRegion, 4)
     expect(() => locks.get(text('a'))).toThrow(StaleCommandError)
     expect(() => keysOf(locks)).toThrow(StaleCommandError)
-    expect(acquire(locks, 'a')).toBe('refused')
+    expect(acquire(locks, 'a')).toBe('rejected')
     expect(locks.beginRemoval([text('a')])).toBe(undefined)
   })
 })

@@ -96,7 +96,7 @@ describe('the wait-for graph', () => {
       fc.property(fc.array(command, { maxLength: 60 }), (commands) => {
         const graph = new WaitForGraph({ edgeTtlMs: ttlMs })
         let now = 0
-        let rows: { readonly edge: WaitForEdge; readonly toldAt: number }[] = []
+        let rows: { readonly edge: WaitForEdge; readonly registeredAt: number }[] = []
         const reaches = (from: bigint, to: bigint, left: number): boolean =>
           rows.some(
             ({ edge: { startTs, waitsForTs } }) =>
@@ -105,27 +105,31 @@ describe('the wait-for graph', () => {
         for (const { type, from, to, key, passMs } of commands) {
           if (from === to) continue
           now += passMs
-          rows = rows.filter(({ toldAt }) => now - toldAt < ttlMs)
-          const told = edge(from, to, key)
-          const isSame = (each: WaitForEdge) => each.startTs === told.startTs && each.waitsForTs === told.waitsForTs
+          rows = rows.filter(({ registeredAt }) => now - registeredAt < ttlMs)
+          const candidate = edge(from, to, key)
+          const isSame = (each: WaitForEdge) =>
+            each.startTs === candidate.startTs && each.waitsForTs === candidate.waitsForTs
           if (type === 'all') {
-            graph.cleanUp(told.startTs)
-            rows = rows.filter((row) => row.edge.startTs !== told.startTs)
+            graph.cleanUp(candidate.startTs)
+            rows = rows.filter((row) => row.edge.startTs !== candidate.startTs)
           } else if (type === 'wait for') {
-            graph.cleanUpWaitFor(told)
-            rows = rows.filter((row) => !isSame(row.edge) || row.edge.keyHash !== told.keyHash)
+            graph.cleanUpWaitFor(candidate)
+            rows = rows.filter((row) => !isSame(row.edge) || row.edge.keyHash !== candidate.keyHash)
           } else {
-            const found = graph.detect(told, now)
-            expect(found !== undefined).toBe(reaches(told.waitsForTs, told.startTs, txns))
+            const found = graph.detect(candidate, now)
+            expect(found !== undefined).toBe(reaches(candidate.waitsForTs, candidate.startTs, txns))
             if (found === undefined) {
               const others = rows.filter((row) => !isSame(row.edge))
-              const keys = rows.filter((row) => isSame(row.edge) && row.edge.keyHash !== told.keyHash)
-              rows = [...others, ...[...keys.map((row) => row.edge), told].map((each) => ({ edge: each, toldAt: now }))]
+              const keys = rows.filter((row) => isSame(row.edge) && row.edge.keyHash !== candidate.keyHash)
+              rows = [
+                ...others,
+                ...[...keys.map((row) => row.edge), candidate].map((each) => ({ edge: each, registeredAt: now })),
+              ]
               continue
             }
             // Any cycle will do, but each of its edges must be there, and lead to the next.
             const { chain, heldKeyHash } = found
-            expect(chain.at(-1)).toBe(told)
+            expect(chain.at(-1)).toBe(candidate)
             expect(heldKeyHash).toBe(chain.at(-2)!.keyHash)
             for (const [at, each] of chain.entries()) {
               expect(each.waitsForTs).toBe(chain[(at + 1) % chain.length]!.startTs)

@@ -1,7 +1,7 @@
 import { getHeapStatistics } from 'node:v8'
 import type { LoopLoad } from './loop-load.ts'
 
-/** A snapshot of process activity, formatted by {@link activityText}. */
+/** A snapshot of process activity, formatted by {@link formatActivity}. */
 export interface Activity {
   /**
    * The active resources that keep the process alive, such as sockets, timers and requests. Each instance is listed by
@@ -27,7 +27,7 @@ export function readActivity(): Pick<Activity, 'resources' | 'memory'> {
 }
 
 /** Formats the activity as text, with a name and a number on each line. */
-export function activityText({ resources, memory, load, service }: Activity): string {
+export function formatActivity({ resources, memory, load, service }: Activity): string {
   const counts = new Map<string, number>()
   for (const name of resources) counts.set(name, (counts.get(name) ?? 0) + 1)
   const section = (title: string, rows: readonly (readonly [string, number | string])[]) =>

@@ -24,15 +24,15 @@ export function nextBoundaries(now: number, intervalMs: number, windowMs: number
 }
 
 /** The timer lateness that is tolerated, as a fraction of an interval. */
-const latePart = 1 / 20
+const lateTolerance = 1 / 20
 
 /**
  * Returns a profile's duration, rounded to seconds. An interval whose timers fired slightly late counts as exactly one
  * interval, so that busy nodes produce profiles of the same length as others.
  */
-export function recordedMs(passedMs: number, intervalMs: number): number {
-  if (Math.abs(passedMs - intervalMs) < intervalMs * latePart) return intervalMs
-  return Math.round(passedMs / 1000) * 1000
+export function recordedMs(elapsedMs: number, intervalMs: number): number {
+  if (Math.abs(elapsedMs - intervalMs) < intervalMs * lateTolerance) return intervalMs
+  return Math.round(elapsedMs / 1000) * 1000
 }
 
 /** Whether to keep an interval's profiles, and the overload state for the next interval. */

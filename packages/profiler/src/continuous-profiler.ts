@@ -13,13 +13,13 @@ import {
   type Telemetry,
   withDefaults,
 } from '@stratakv/core'
-import { activityText, readActivity } from './activity.ts'
+import { formatActivity, readActivity } from './activity.ts'
 import { type CpuSampler, openCpuSampler } from './cpu/cpu-sampler.ts'
 import { ProfilerBusyError, recordCpu } from './cpu/single-capture.ts'
 import { WorkerProfiles } from './cpu/worker-profiles.ts'
 import { type HeapSampler, openHeapSampler } from './heap/heap-sampler.ts'
 import { IntervalRecorder, type IntervalRecorderOptions, windowMsOf } from './interval-recorder.ts'
-import { type LoopWatch, openLoopWatch } from './loop-load.ts'
+import { type LoopMonitor, openLoopMonitor } from './loop-load.ts'
 import { type ContinuousProfiler, type ProfileKind, type Profiles, profileKindCheck } from './profile.ts'
 import type { LocateFrame } from './stacks/profile-builder.ts'
 import { encodeParts } from './stacks/profile-bytes.ts'
@@ -43,7 +43,7 @@ export interface ProfilerDeps {
    * Called with the reason when profiles cannot be recorded or stored, and with `undefined` on recovery. Default:
    * ignored.
    */
-  readonly onTrouble?: (reason: string | undefined) => void
+  readonly onErrorChange?: (reason: string | undefined) => void
 }
 
 export interface ProfilerOptions extends RetentionLimits, IntervalRecorderOptions {
@@ -84,7 +84,7 @@ const profilerDepsCheck = is.object<ProfilerDeps>({
   telemetry: is.optional(is.telemetry),
   describe: is.optional(is.function),
   locate: is.optional(is.function),
-  onTrouble: is.optional(is.function),
+  onErrorChange: is.optional(is.function),
 })
 const optionsCheck = is.object<Partial<ProfilerOptions> & Pick<ProfilerOptions, 'directory'>>({
   directory: is.nonEmptyString,
@@ -127,7 +127,7 @@ export async function startProfiler(
     random: deps.random ?? systemRandom(),
     telemetry: deps.telemetry ?? noTelemetry(),
     describe: deps.describe ?? (() => undefined),
-    onTrouble: deps.onTrouble ?? (() => {}),
+    onErrorChange: deps.onErrorChange ?? (() => {}),
     locate: deps.locate ?? ((frame) => frame),
   }
   const all = withDefaults<ProfilerOptions>({ ...profilerDefaults, directory: '' }, options)
@@ -140,7 +140,7 @@ type CompleteDeps = Required<ProfilerDeps>
 
 interface Recording {
   readonly recorder: IntervalRecorder
-  readonly watch: LoopWatch
+  readonly monitor: LoopMonitor
 }
 
 /** V8 allows at most 100 concurrent recordings. Each capture uses up to 2, and continuous profiling needs some too. */
@@ -150,7 +150,7 @@ const maxCpuCaptureCount = 10
 const recorderOptions = ['isEnabled', 'intervalMs', 'maxOverloadDelayMs'] as const
 
 /** The caller that opened the sampler has already received the error. */
-const ignoreToldFailure = () => {}
+const ignoreReportedError = () => {}
 
 class ProcessProfiler implements AdjustableProfiler {
   readonly #deps: CompleteDeps
@@ -188,7 +188,7 @@ class ProcessProfiler implements AdjustableProfiler {
       if (this.#closing.signal.aborted) return
       const before = this.#options
       this.#options = withDefaults(before, options)
-      this.#store.limit(this.#options)
+      this.#store.setLimits(this.#options)
       const isSame = recorderOptions.every((key) => before[key] === this.#options[key])
       if (isSame && this.#recording !== undefined) return
       // Start the new recorder before stopping the old one, so that the sampler keeps running and avoids its startup
@@ -207,7 +207,7 @@ class ProcessProfiler implements AdjustableProfiler {
     this.#closing.signal.throwIfAborted()
     const { clock, describe, locate } = this.#deps
     if (kind === 'activity') {
-      return new TextEncoder().encode(activityText({ ...readActivity(), service: describe() }))
+      return new TextEncoder().encode(formatActivity({ ...readActivity(), service: describe() }))
     }
     if (kind === 'heap') return encodeParts((await this.#heapSampler()).capture(clock.unixMs()))
     if (this.#cpuCaptureCount >= maxCpuCaptureCount) throw new ProfilerBusyError(maxCpuCaptureCount)
@@ -232,27 +232,35 @@ class ProcessProfiler implements AdjustableProfiler {
     this.#workers.close()
     const cpu = this.#cpu
     this.#cpu = undefined
-    await cpu?.then((sampler) => sampler.close(), ignoreToldFailure)
+    await cpu?.then((sampler) => sampler.close(), ignoreReportedError)
     await this.#store.close()
   }
 
   async #start(): Promise<Recording | undefined> {
-    const { onTrouble } = this.#deps
-    const tell = (error: unknown) => onTrouble(error instanceof Error ? error.message : String(error))
+    const { onErrorChange } = this.#deps
+    const reportError = (error: unknown) => onErrorChange(error instanceof Error ? error.message : String(error))
     try {
       const cpu = await this.#cpuSampler()
       // Another tool may already be sampling the heap. CPU profiling still works.
       const heap = await this.#heapSampler().catch((error) => {
-        tell(error)
+        reportError(error)
         return undefined
       })
-      const watch = openLoopWatch()
-      const deps = { ...this.#deps, store: this.#store, cpu, heap, workers: this.#workers, watch, onFailure: tell }
+      const monitor = openLoopMonitor()
+      const deps = {
+        ...this.#deps,
+        store: this.#store,
+        cpu,
+        heap,
+        workers: this.#workers,
+        monitor,
+        onFailure: reportError,
+      }
       this.#workers.begin()
-      return { recorder: new IntervalRecorder(deps, this.#options), watch }
+      return { recorder: new IntervalRecorder(deps, this.#options), monitor }
     } catch (error) {
       // A profiler failure must not stop the service.
-      tell(error)
+      reportError(error)
       return undefined
     }
   }
@@ -260,12 +268,12 @@ class ProcessProfiler implements AdjustableProfiler {
   /** Stops a recording. If no other has started, also stops worker and heap sampling. */
   async #end(recording: Recording | undefined): Promise<void> {
     await recording?.recorder.close()
-    recording?.watch.close()
+    recording?.monitor.close()
     if (this.#recording !== undefined) return
     this.#workers.end()
     const heap = this.#heap
     this.#heap = undefined
-    await heap?.then((sampler) => sampler.close(), ignoreToldFailure)
+    await heap?.then((sampler) => sampler.close(), ignoreReportedError)
   }
 
   #cpuSampler(): Promise<CpuSampler> {

@@ -1,19 +1,19 @@
 import {
-  below,
   type Clock,
   type Histogram,
   type Instant,
   type Random,
+  randomBelow,
   type Telemetry,
   type Timer,
 } from '@stratakv/core'
-import { activityText, readActivity } from './activity.ts'
+import { formatActivity, readActivity } from './activity.ts'
 import { intervalStart, nextBoundaries, overloadVerdict, recordedMs } from './capture-plan.ts'
 import type { CpuSampler } from './cpu/cpu-sampler.ts'
 import { WindowRecorder } from './cpu/window-recorder.ts'
 import type { WorkerProfiles } from './cpu/worker-profiles.ts'
 import type { HeapSampler } from './heap/heap-sampler.ts'
-import type { LoopLoad, LoopWatch } from './loop-load.ts'
+import type { LoopLoad, LoopMonitor } from './loop-load.ts'
 import type { LocateFrame, ProfileTimes } from './stacks/profile-builder.ts'
 import { encodeParts } from './stacks/profile-bytes.ts'
 import { type MergeableHour, mergeOldestHour } from './store/hour-merge.ts'
@@ -28,7 +28,7 @@ export interface IntervalRecorderDeps {
   /** Heap profiles are only stored if this is a low-overhead sampler. */
   readonly heap: HeapSampler | undefined
   readonly workers: WorkerProfiles
-  readonly watch: LoopWatch
+  readonly monitor: LoopMonitor
   readonly locate: LocateFrame
   /** Supplies the service's own text for `activity` profiles. */
   readonly describe: () => string | undefined
@@ -55,7 +55,7 @@ export function windowMsOf(frequencyHz: number): number {
 }
 
 /** Gap between the blocking steps at the end of a window, so that pending requests can be served. */
-const restMs = 5
+const stepGapMs = 5
 
 /** Maximum number of queued writes. Further profiles are dropped if the disk cannot keep up. */
 const maxWaitingCount = 20
@@ -69,14 +69,14 @@ export class IntervalRecorder {
   readonly #options: IntervalRecorderOptions
   readonly #recorder: WindowRecorder
   readonly #pauses: Histogram
-  #turnTimer: Timer | undefined
-  #momentTimer: Timer | undefined
+  #rotateTimer: Timer | undefined
+  #snapshotTimer: Timer | undefined
   /** The current interval, and when this recorder started recording it. */
-  #interval: { readonly unixMs: number; readonly begunAt: Instant }
+  #interval: { readonly unixMs: number; readonly startedAt: Instant }
   #load: LoopLoad | undefined
   #isOverloaded = false
   /** The times of the profiles last requested from the workers. */
-  #asked: ProfileTimes | undefined
+  #requestedTimes: ProfileTimes | undefined
   /** The hour that was merged last. */
   #merged: MergeableHour | undefined
   #waitingCount = 0
@@ -91,15 +91,15 @@ export class IntervalRecorder {
       help: 'Duration of main thread pauses caused by the profiler.',
     })
     // Discard the load measured before the first interval.
-    deps.watch.take()
+    deps.monitor.take()
     this.#interval = this.#beginInterval()
-    this.#planTurn()
+    this.#scheduleRotation()
   }
 
   /** Stores the partial current interval. */
   async close(): Promise<void> {
-    this.#turnTimer?.cancel()
-    this.#momentTimer?.cancel()
+    this.#rotateTimer?.cancel()
+    this.#snapshotTimer?.cancel()
     this.#guarded(() => {
       this.#recorder.end()
       this.#storeInterval()
@@ -107,32 +107,32 @@ export class IntervalRecorder {
     await this.#working
   }
 
-  #beginInterval(): { readonly unixMs: number; readonly begunAt: Instant } {
+  #beginInterval(): { readonly unixMs: number; readonly startedAt: Instant } {
     const { clock, random } = this.#deps
     const { intervalMs } = this.#options
     const unixMs = intervalStart(clock.unixMs(), intervalMs)
     const leftMs = Math.max(1, unixMs + intervalMs - clock.unixMs())
-    this.#momentTimer?.cancel()
-    this.#momentTimer = clock.after(below(random, leftMs), () => this.#storeMoment(unixMs))
-    return { unixMs, begunAt: clock.now() }
+    this.#snapshotTimer?.cancel()
+    this.#snapshotTimer = clock.after(randomBelow(random, leftMs), () => this.#storeSnapshots(unixMs))
+    return { unixMs, startedAt: clock.now() }
   }
 
-  #planTurn(): void {
+  #scheduleRotation(): void {
     const { clock, workers } = this.#deps
     const now = clock.unixMs()
     const { window, interval } = nextBoundaries(now, this.#options.intervalMs, windowMsOf(this.#options.frequencyHz))
-    this.#turnTimer = clock.after(window - now, () => {
-      this.#guarded(() => this.#paused(() => this.#recorder.turn()))
-      workers.tell({ do: 'rotate' })
+    this.#rotateTimer = clock.after(window - now, () => {
+      this.#guarded(() => this.#measurePause(() => this.#recorder.rotate()))
+      workers.broadcast({ do: 'rotate' })
       this.#storeWorkers()
-      this.#turnTimer = clock.after(restMs, () => {
-        this.#guarded(() => this.#paused(() => this.#recorder.add()))
-        this.#turnTimer = clock.after(restMs, () => {
+      this.#rotateTimer = clock.after(stepGapMs, () => {
+        this.#guarded(() => this.#measurePause(() => this.#recorder.add()))
+        this.#rotateTimer = clock.after(stepGapMs, () => {
           if (window === interval) {
             this.#guarded(() => this.#storeInterval())
             this.#interval = this.#beginInterval()
           }
-          this.#planTurn()
+          this.#scheduleRotation()
         })
       })
     })
@@ -140,12 +140,12 @@ export class IntervalRecorder {
 
   /** Stores the CPU profile of the interval that ends now, and requests the workers' profiles. */
   #storeInterval(): void {
-    const { clock, watch, workers, store } = this.#deps
-    const { unixMs, begunAt } = this.#interval
-    const times: ProfileTimes = { unixMs, durationMs: recordedMs(clock.now() - begunAt, this.#options.intervalMs) }
+    const { clock, monitor, workers, store } = this.#deps
+    const { unixMs, startedAt } = this.#interval
+    const times: ProfileTimes = { unixMs, durationMs: recordedMs(clock.now() - startedAt, this.#options.intervalMs) }
     // A recorder that is closed immediately has nothing to store.
     if (times.durationMs === 0) return
-    const load = watch.take()
+    const load = monitor.take()
     const verdict = overloadVerdict(load, this.#options.maxOverloadDelayMs, this.#isOverloaded)
     this.#isOverloaded = verdict.isOverloaded
     this.#load = load
@@ -153,14 +153,14 @@ export class IntervalRecorder {
     const { skip: reason } = verdict
     if (reason !== undefined) {
       this.#recorder.drop()
-      workers.tell({ do: 'drop' })
-      this.#work(() => store.put({ ...entry, state: 'skipped', reason }, new Uint8Array()))
+      workers.broadcast({ do: 'drop' })
+      this.#enqueue(() => store.put({ ...entry, state: 'skipped', reason }, new Uint8Array()))
       return
     }
-    workers.tell({ do: 'take' })
-    this.#asked = times
+    workers.broadcast({ do: 'take' })
+    this.#requestedTimes = times
     const parts = this.#recorder.take(times)
-    this.#work(async () => {
+    this.#enqueue(async () => {
       await store.put({ ...entry, state: 'finished' }, await encodeParts(parts))
       this.#merged = await mergeOldestHour(store, clock.unixMs(), this.#merged)
     })
@@ -169,10 +169,10 @@ export class IntervalRecorder {
   /** Stores the workers' profiles; they have had one window to respond. */
   #storeWorkers(): void {
     const { workers, store } = this.#deps
-    const times = this.#asked
-    this.#asked = undefined
+    const times = this.#requestedTimes
+    this.#requestedTimes = undefined
     if (times === undefined) return
-    this.#work(async () => {
+    this.#enqueue(async () => {
       for await (const { role, parts } of workers.collect(times)) {
         const entry = { kind: 'cpu', thread: role, ...times, state: 'finished' } as const
         await store.put(entry, await encodeParts(parts))
@@ -181,25 +181,25 @@ export class IntervalRecorder {
   }
 
   /** Stores heap and activity. */
-  #storeMoment(unixMs: number): void {
+  #storeSnapshots(unixMs: number): void {
     const { clock, heap, store, describe } = this.#deps
     if (this.#isOverloaded) return
     const entry = { thread: 'main', unixMs, durationMs: 0, state: 'finished' } as const
-    this.#work(async () => {
-      if (heap?.isGentle) {
-        const parts = this.#paused(() => heap.capture(clock.unixMs()))
+    this.#enqueue(async () => {
+      if (heap?.isLowOverhead) {
+        const parts = this.#measurePause(() => heap.capture(clock.unixMs()))
         await store.put({ ...entry, kind: 'heap' }, await encodeParts(parts))
       }
-      const text = activityText({ ...readActivity(), load: this.#load, service: describe() })
+      const text = formatActivity({ ...readActivity(), load: this.#load, service: describe() })
       await store.put({ ...entry, kind: 'activity' }, new TextEncoder().encode(text))
     })
   }
 
-  #paused<T>(stop: () => T): T {
+  #measurePause<T>(stop: () => T): T {
     const { clock } = this.#deps
-    const begunAt = clock.now()
+    const startedAt = clock.now()
     const result = stop()
-    this.#pauses.observe((clock.now() - begunAt) / 1000)
+    this.#pauses.observe((clock.now() - startedAt) / 1000)
     return result
   }
 
@@ -213,7 +213,7 @@ export class IntervalRecorder {
   }
 
   /** Queues `job` behind the earlier ones. */
-  #work(job: () => Promise<void>): void {
+  #enqueue(job: () => Promise<void>): void {
     if (this.#waitingCount >= maxWaitingCount) return
     this.#waitingCount++
     this.#working = this.#working

@@ -11,7 +11,7 @@ export interface LoopLoad {
 }
 
 /** Measures the event loop of the thread. */
-export interface LoopWatch {
+export interface LoopMonitor {
   /** Load since the last call. */
   take(): LoopLoad
   close(): void
@@ -22,7 +22,7 @@ const sampleMs = 100
 const nsInMs = 1e6
 
 /** Starts monitoring the calling thread's event loop. */
-export function openLoopWatch(): LoopWatch {
+export function openLoopMonitor(): LoopMonitor {
   const histogram = monitorEventLoopDelay({ resolution: sampleMs })
   histogram.enable()
   let since = performance.eventLoopUtilization()

@@ -19,11 +19,11 @@ function burnInTest(): number {
 }
 
 async function start(options: Partial<ProfilerOptions> = {}) {
-  const onTrouble = (reason: string | undefined) => expect(reason).toBeUndefined()
+  const onErrorChange = (reason: string | undefined) => expect(reason).toBeUndefined()
   const clock = simulatedClock({ unixMs })
   const fileSystem = createMemoryDisk({ random: seededRandom(1) })
   const profiler = await startProfiler(
-    { fileSystem, clock, random: seededRandom(1), describe: () => 'queue 7\n', onTrouble },
+    { fileSystem, clock, random: seededRandom(1), describe: () => 'queue 7\n', onErrorChange },
     { directory: '/profiles', frequencyHz: 500, ...options },
   )
   return { clock, profiler }

@@ -6,7 +6,7 @@ import { type BenchInput, benchInputs } from './inputs.ts'
 const quick = process.argv.includes('--quick')
 const json = process.argv.includes('--json')
 const rounds = quick ? 3 : 41
-const turnMs = quick ? 2 : 10
+const sliceMs = quick ? 2 : 10
 const bench = 'proto-codec'
 
 /** Receives every result, so that no call is optimized away. */
@@ -21,9 +21,9 @@ function timeNs(call: () => unknown, count: number): number {
 /** The number of calls that fill one time slice, after JIT warm-up. */
 function calibrate(call: () => unknown): number {
   let count = 16
-  while (timeNs(call, count) < turnMs * 1e6) count *= 2
+  while (timeNs(call, count) < sliceMs * 1e6) count *= 2
   timeNs(call, count)
-  return Math.max(1, Math.round((count * turnMs * 1e6) / timeNs(call, count)))
+  return Math.max(1, Math.round((count * sliceMs * 1e6) / timeNs(call, count)))
 }
 
 /**
@@ -34,8 +34,8 @@ function medians(calls: readonly (() => unknown)[]): number[] {
   const counts = calls.map(calibrate)
   const samples = calls.map((): number[] => [])
   for (let round = 0; round < rounds; round++) {
-    for (let turn = 0; turn < calls.length; turn++) {
-      const at = (round + turn) % calls.length
+    for (let offset = 0; offset < calls.length; offset++) {
+      const at = (round + offset) % calls.length
       samples[at]!.push(timeNs(calls[at]!, counts[at]!) / counts[at]!)
     }
   }
@@ -59,8 +59,11 @@ const names = contenders.map((each) => each.name)
 const cpu = cpus()
 if (json) console.log(JSON.stringify({ bench, cpu: cpu[0]?.model, cores: cpu.length, node: process.version, quick }))
 else {
-  console.log(`${bench}: ${cpu[0]?.model} x${cpu.length}, Node ${process.version}, nanoseconds per call (theirs / ours)`)
-  if (names.length === 1) console.log('only StrataKV is measured: run `npm run bench:peers -w packages/proto` to install the other codecs')
+  console.log(
+    `${bench}: ${cpu[0]?.model} x${cpu.length}, Node ${process.version}, nanoseconds per call (theirs / ours)`,
+  )
+  if (names.length === 1)
+    console.log('only StrataKV is measured: run `npm run bench:peers -w packages/proto` to install the other codecs')
 }
 for (const input of benchInputs()) {
   const codecs = contenders.map((each) => each.bind(input.type))

@@ -22,7 +22,7 @@ export type DecodeFault =
   | 'bad-utf8'
   | 'too-deep'
 
-/** Greatest depth of a message that is nested in itself, as in other protobuf libraries. Only etcd transactions can be nested like this. */
+/** Maximum depth of a message that is nested in itself, as in other protobuf libraries. Only etcd transactions can be nested like this. */
 export const maxNesting = 100
 
 /** The bytes are not a message of the expected type. */

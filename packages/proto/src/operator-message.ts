@@ -3,7 +3,7 @@ import {
   is,
   type PeerChange,
   type RegionOperator,
-  type RegionOrder,
+  type RegionOperatorStep,
   regionOperatorCheck,
 } from '@stratakv/core'
 import { ConfChangeType } from './gen/eraftpb.ts'
@@ -25,12 +25,12 @@ const policies = {
 /** Converts an operator to a message without a header. Keys are shared, not copied. */
 export function operatorToMessage(operator: RegionOperator): pdpb.RegionHeartbeatResponse {
   checkArgument('operator', operator, regionOperatorCheck)
-  const { regionId, epoch, targetPeer, order } = operator
+  const { regionId, epoch, targetPeer, step } = operator
   return pdpb.RegionHeartbeatResponse.create({
     regionId,
     regionEpoch: { confVer: epoch.confVer, version: epoch.version },
     targetPeer: peerToMessage(targetPeer),
-    ...orderFields(order),
+    ...stepFields(step),
   })
 }
 
@@ -42,28 +42,28 @@ export function operatorToMessage(operator: RegionOperator): pdpb.RegionHeartbea
 export function operatorFromMessage(message: pdpb.RegionHeartbeatResponse): RegionOperator | undefined {
   checkArgument('message', message, is.anyObject)
   const { regionId, regionEpoch, targetPeer } = message
-  const order = orderOf(message)
-  if (order === undefined || targetPeer === undefined) return undefined
+  const step = stepOf(message)
+  if (step === undefined || targetPeer === undefined) return undefined
   const epoch = { confVer: regionEpoch?.confVer ?? 0, version: regionEpoch?.version ?? 0 }
-  return { regionId, epoch, targetPeer: peerFromMessage(targetPeer), order }
+  return { regionId, epoch, targetPeer: peerFromMessage(targetPeer), step }
 }
 
-function orderFields(order: RegionOrder): Partial<pdpb.RegionHeartbeatResponse> {
-  switch (order.type) {
+function stepFields(step: RegionOperatorStep): Partial<pdpb.RegionHeartbeatResponse> {
+  switch (step.type) {
     case 'change-peer':
-      return { changePeer: changeToMessage(order.change) }
+      return { changePeer: changeToMessage(step.change) }
     case 'change-peers':
-      return { changePeerV2: { changes: order.changes.map(changeToMessage) } }
+      return { changePeerV2: { changes: step.changes.map(changeToMessage) } }
     case 'transfer-leader':
-      return { transferLeader: { peer: peerToMessage(order.peer), peers: order.peers.map(peerToMessage) } }
+      return { transferLeader: { peer: peerToMessage(step.peer), peers: step.peers.map(peerToMessage) } }
     case 'split':
-      return { splitRegion: { policy: policies[order.policy], keys: [...order.keys] } }
+      return { splitRegion: { policy: policies[step.policy], keys: [...step.keys] } }
     case 'merge':
-      return { merge: { target: regionToMessage(order.target) } }
+      return { merge: { target: regionToMessage(step.target) } }
   }
 }
 
-function orderOf(message: pdpb.RegionHeartbeatResponse): RegionOrder | undefined {
+function stepOf(message: pdpb.RegionHeartbeatResponse): RegionOperatorStep | undefined {
   const { changePeer, changePeerV2, transferLeader, splitRegion, merge } = message
   if (changePeer !== undefined) {
     const change = changeFromMessage(changePeer)

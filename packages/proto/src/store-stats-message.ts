@@ -2,7 +2,7 @@ import { checkArgument, is, type RegionReads, type StoreStats } from '@stratakv/
 import { PeerStat, type RecordPair, StoreStats as StoreStatsMessage } from './gen/pdpb.ts'
 
 /**
- * Latencies that only StrataKV knows, as keys of `op_latencies`. Their values are whole numbers, hence microseconds. PD keeps keys that it
+ * Latencies that only StrataKV knows, as keys of `op_latencies`. Their values are integers, hence microseconds. PD keeps keys that it
  * does not know, and does nothing with them.
  */
 const proposeWaitKey = 'stratakv-propose-wait-us'

@@ -120,7 +120,7 @@ export class WireReader {
    * durations such as 2^63 - 1 for "no end". There is no region or term with such a number. A command that
    * names one therefore fails, but not the other commands in its message.
    *
-   * In messages between stores, to the placement driver and on disk, it is an error: a wrong term or epoch would be trusted there.
+   * In messages between stores, to PD and on disk, it is an error: a wrong term or epoch would be trusted there.
    */
   #clamped(value: number): number {
     if (!commandMessages.test(this.#messageType)) this.fail('unsafe-integer')

@@ -10,9 +10,9 @@ const two32 = 2 ** 32
 const utf8 = new TextEncoder()
 
 /** Initial size of the scratch buffer. */
-const scratchBytesStart = 64 * 1024
-/** A scratch buffer that has grown beyond this is dropped after its message, so that one huge message does not take memory for ever. */
-const scratchBytesKept = 1024 * 1024
+const initialScratchBytes = 64 * 1024
+/** A scratch buffer that has grown beyond this is dropped after its message, so that one huge message does not take memory forever. */
+const maxRetainedScratchBytes = 1024 * 1024
 /** Up to this length V8 keeps a typed array's bytes on its own heap, which is as cheap as any object. */
 const maxEngineHeapBytes = 64
 /**
@@ -35,11 +35,11 @@ const maxShortBytes = 24
  * precomputing sizes and moving the body. Only messages with long byte strings are assembled from pieces.
  */
 export class WireWriter {
-  #bytes = new Uint8Array(scratchBytesStart)
+  #bytes = new Uint8Array(initialScratchBytes)
   /** Offset of the first byte in use. */
-  #pos = scratchBytesStart
+  #pos = initialScratchBytes
   /** Offset after the last byte in use. */
-  #end = scratchBytesStart
+  #end = initialScratchBytes
   /** Parts of the message that follow the bytes in the scratch buffer, the last part first. */
   #pieces: Uint8Array[] = []
   #pieceBytes = 0
@@ -68,19 +68,19 @@ export class WireWriter {
       result.set(bytes.subarray(this.#pos))
       return result
     }
-    if (bytes.length > scratchBytesKept) this.#bytes = new Uint8Array(scratchBytesStart)
+    if (bytes.length > maxRetainedScratchBytes) this.#bytes = new Uint8Array(initialScratchBytes)
     return bytes.slice(this.#pos)
   }
 
   #join(): Uint8Array {
     const result = new Uint8Array(this.size)
-    this.#putAside()
+    this.#cutPiece()
     let at = 0
     for (const piece of this.#pieces.reverse()) {
       result.set(piece, at)
       at += piece.length
     }
-    if (this.#bytes.length > scratchBytesKept) this.#bytes = new Uint8Array(scratchBytesStart)
+    if (this.#bytes.length > maxRetainedScratchBytes) this.#bytes = new Uint8Array(initialScratchBytes)
     this.reset()
     return result
   }
@@ -193,7 +193,7 @@ export class WireWriter {
   bytes(value: Uint8Array): void {
     const length = value.length
     if (length >= minLongBytes) {
-      this.#putAside()
+      this.#cutPiece()
       this.#pieces.push(value)
       this.#pieceBytes += length
       this.uint32(length)
@@ -272,7 +272,7 @@ export class WireWriter {
   }
 
   /** Turns the bytes in the scratch buffer into a piece. The free space in front of them is still used. */
-  #putAside(): void {
+  #cutPiece(): void {
     if (this.size > maxEncodedBytes) {
       this.reset()
       throw new ProtoTooLargeError()
@@ -284,9 +284,9 @@ export class WireWriter {
     this.#end = this.#pos
   }
 
-  #grow(room: number): void {
-    this.#putAside()
-    this.#bytes = new Uint8Array(Math.max(Math.min(this.#bytes.length * 2, scratchBytesKept), room))
+  #grow(neededBytes: number): void {
+    this.#cutPiece()
+    this.#bytes = new Uint8Array(Math.max(Math.min(this.#bytes.length * 2, maxRetainedScratchBytes), neededBytes))
     this.#end = this.#bytes.length
     this.#pos = this.#end
   }

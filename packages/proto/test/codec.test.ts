@@ -155,7 +155,7 @@ describe('decoding', () => {
     ['truncated', 'a varint that stops half way', [8, 0x80]],
     ['truncated', 'a length past the end', [0x12, 5, 1]],
     ['truncated', 'a length over 32 bits', [0x12, 0x81, 0x80, 0x80, 0x80, 0x80, 1, 0]],
-    ['a nested field that overruns its message', 'a nested field that passes its message', [0x22, 1, 8, 1]],
+    ['truncated', 'a nested field that overruns its message', [0x22, 1, 8, 1]],
     ['truncated', 'a fixed-width unknown field cut short', [0xf9, 0x3f, 1]],
     ['bad-varint', 'eleven bytes', [8, ...new Array<number>(10).fill(0x80), 0]],
     ['bad-varint', 'a tag over 32 bits', [0x88, 0x80, 0x80, 0x80, 0x80, 1, 0]],
@@ -167,7 +167,7 @@ describe('decoding', () => {
     ['group', 'a group that closes', [0xfc, 0x3f]],
     ['unsafe-integer', 'an id of 2^53', [8, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x10]],
   ]
-  it.each(faults)('refuses as %s: %s', (fault, _what, bytes) => {
+  it.each(faults)('rejects as %s: %s', (fault, _what, bytes) => {
     expect(faultOf(() => Region.decode(bytesOf(...bytes)))).toBe(fault)
   })
 
@@ -188,7 +188,7 @@ describe('decoding', () => {
     expect(PessimisticLockRequest.decode(waitTimeout).waitTimeout).toBe(Number.MIN_SAFE_INTEGER)
   })
 
-  it('refuses text that is not UTF-8', () => {
+  it('rejects text that is not UTF-8', () => {
     expect(faultOf(() => StoreLabel.decode(bytesOf(0x0a, 1, 0xff)))).toBe('bad-utf8')
   })
 
@@ -196,7 +196,7 @@ describe('decoding', () => {
     expect(() => GetRequest.decode(bytesOf(0x12, 9))).toThrow('kvrpcpb.GetRequest: truncated at byte 2')
   })
 
-  it('refuses a message nested in itself without end', () => {
+  it('rejects a message nested in itself without end', () => {
     const nested = (levels: number): TxnRequest => {
       const success: RequestOp[] = levels === 0 ? [] : [{ request: { case: 'requestTxn', value: nested(levels - 1) } }]
       return TxnRequest.create({ success })

@@ -1,4 +1,4 @@
-import type { Peer, Region, RegionOperator, RegionOrder } from '@stratakv/core'
+import type { Peer, Region, RegionOperator, RegionOperatorStep } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import { RegionHeartbeatResponse } from '../src/gen/pdpb.ts'
 import { operatorFromMessage, operatorToMessage } from '../src/operator-message.ts'
@@ -13,7 +13,7 @@ const region: Region = {
   peers: [peer, learner],
 }
 
-const orders: readonly RegionOrder[] = [
+const steps: readonly RegionOperatorStep[] = [
   { type: 'change-peer', change: { type: 'add-voter', peer } },
   { type: 'change-peer', change: { type: 'add-learner', peer: learner } },
   { type: 'change-peer', change: { type: 'remove', peer } },
@@ -34,9 +34,9 @@ const orders: readonly RegionOrder[] = [
 ]
 
 describe('operator messages', () => {
-  for (const order of orders) {
-    it(`carry ${order.type} over the wire`, () => {
-      const operator: RegionOperator = { regionId: 1, epoch: { confVer: 3, version: 4 }, targetPeer: peer, order }
+  for (const step of steps) {
+    it(`carry ${step.type} over the wire`, () => {
+      const operator: RegionOperator = { regionId: 1, epoch: { confVer: 3, version: 4 }, targetPeer: peer, step }
       const bytes = RegionHeartbeatResponse.encode(operatorToMessage(operator))
       expect(operatorFromMessage(RegionHeartbeatResponse.decode(bytes))).toEqual(operator)
     })
@@ -51,7 +51,7 @@ describe('operator messages', () => {
       regionId: 1,
       epoch: region.epoch,
       targetPeer: peer,
-      order: { type: 'change-peers', changes: [{ type: 'add-voter', peer }] },
+      step: { type: 'change-peers', changes: [{ type: 'add-voter', peer }] },
     })
     wire.changePeerV2!.changes.push({ changeType: 9 as 0, peer: undefined })
     const message = RegionHeartbeatResponse.decode(RegionHeartbeatResponse.encode(wire))

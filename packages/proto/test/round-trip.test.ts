@@ -87,28 +87,28 @@ describe('every message', () => {
     }
   })
 
-  it('is decoded or refused with ProtoDecodeError, whatever is done to its bytes', () => {
-    let refused = 0
+  it('is decoded or rejected with ProtoDecodeError, whatever is done to its bytes', () => {
+    let rejectedCount = 0
     for (const { fullName, definition, values } of subjects) {
       fc.assert(
         fc.property(values, fc.infiniteStream(fc.nat({ max: 255 })), fc.nat(), (value, noise, cut) => {
           const bytes = definition.encode(value)
           if (bytes.length === 0) return
-          const damaged = bytes.slice(0, 1 + (cut % bytes.length))
-          damaged[cut % damaged.length] = noise.next().value as number
+          const corrupted = bytes.slice(0, 1 + (cut % bytes.length))
+          corrupted[cut % corrupted.length] = noise.next().value as number
           try {
-            definition.decode(damaged)
+            definition.decode(corrupted)
           } catch (error) {
             if (!(error instanceof ProtoDecodeError)) throw error
             expect(error.messageType).toBe(fullName.slice(1))
-            expect(error.offset).toBeLessThanOrEqual(damaged.length)
-            refused++
+            expect(error.offset).toBeLessThanOrEqual(corrupted.length)
+            rejectedCount++
           }
         }),
         { numRuns: runsPerMessage },
       )
     }
-    expect(refused).toBeGreaterThan(subjects.length)
+    expect(rejectedCount).toBeGreaterThan(subjects.length)
   })
 })
 

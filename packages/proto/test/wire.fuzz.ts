@@ -35,7 +35,7 @@ function messagesTarget(
   const chosen = (input: Uint8Array) => definitions[(((input[0] ?? 0) << 8) | (input[1] ?? 0)) % definitions.length]!
   return {
     name: `proto/${name}`,
-    refusals: [ProtoDecodeError],
+    expectedErrors: [ProtoDecodeError],
     seeds: (random) =>
       definitions.flatMap((definition, index) =>
         samples(definition, random, definitions.length > 20 ? 3 : 40).map((bytes) =>

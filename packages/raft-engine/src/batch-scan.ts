@@ -22,7 +22,7 @@ export interface ScannedBatch {
   /** Number of items, the items, and their checksum. */
   readonly footer: Uint8Array
   /** True if the entries were verified and their checksum does not match. */
-  readonly isBlockBad: boolean
+  readonly isBlockCorrupt: boolean
 }
 
 export interface ScanFault {
@@ -34,7 +34,7 @@ export interface ScanFault {
 export interface ScanOptions {
   readonly minReadBytes: number
   /** If set, the entry checksums are verified too. Required for a file whose last writes may be torn. */
-  readonly checkBlocks: Checksum | undefined
+  readonly blockChecksum: Checksum | undefined
 }
 
 /**
@@ -59,12 +59,12 @@ export async function scanBatches(file: File, header: FileHeader, options: ScanO
       fault = { offset, detail: `truncated batch: expected ${batch.totalBytes} bytes, found ${fileBytes - at}` }
       break
     }
-    let isBlockBad = false
+    let isBlockCorrupt = false
     const blockBytes = batch.footerOffset - batchHeaderBytes
-    if (options.checkBlocks !== undefined && blockBytes > 0) {
-      const place = at + batchHeaderBytes
-      const block = window.peek(place, blockBytes) ?? (await window.load(place, blockBytes))
-      isBlockBad = !isBlockWhole(block, options.checkBlocks)
+    if (options.blockChecksum !== undefined && blockBytes > 0) {
+      const blockStart = at + batchHeaderBytes
+      const block = window.peek(blockStart, blockBytes) ?? (await window.load(blockStart, blockBytes))
+      isBlockCorrupt = !isBlockValid(block, options.blockChecksum)
     }
     const footerBytes = batch.totalBytes - batch.footerOffset
     const footerAt = at + batch.footerOffset
@@ -74,14 +74,14 @@ export async function scanBatches(file: File, header: FileHeader, options: ScanO
       fault = { offset, detail: 'file was truncated during the scan' }
       break
     }
-    batches.push({ offset: at, header: batch, footer: footers.keep(footer), isBlockBad })
+    batches.push({ offset: at, header: batch, footer: footers.add(footer), isBlockCorrupt })
     offset = at + batch.totalBytes
   }
   return { batches, fault, fileBytes }
 }
 
 /** Verifies the block's checksum, which follows the stored bytes in little-endian order. */
-function isBlockWhole(block: Uint8Array, checksum: Checksum): boolean {
+function isBlockValid(block: Uint8Array, checksum: Checksum): boolean {
   const bodyBytes = block.length - 4
   if (bodyBytes <= 0) return false
   const view = new DataView(block.buffer, block.byteOffset + bodyBytes, 4)
@@ -152,8 +152,8 @@ class FileWindow {
     const present = this.peek(offset, lengthBytes)
     if (present !== undefined) return present
     const at = offset - this.#offset
-    const isNear = at >= 0 && at <= this.#bytes.length
-    this.#readBytes = isNear ? Math.min(maxReadBytes, this.#readBytes * 2) : this.#minReadBytes
+    const isSequential = at >= 0 && at <= this.#bytes.length
+    this.#readBytes = isSequential ? Math.min(maxReadBytes, this.#readBytes * 2) : this.#minReadBytes
     const wanted = Math.min(Math.max(lengthBytes, this.#readBytes), this.#fileBytes - offset)
     const bytes = new Uint8Array(wanted)
     const readBytes = await this.#file.readAt(bytes, offset)
@@ -168,7 +168,7 @@ class FooterBuffer {
   #bytes = new Uint8Array(0)
   #used = 0
 
-  keep(footer: Uint8Array): Uint8Array {
+  add(footer: Uint8Array): Uint8Array {
     if (this.#used + footer.length > this.#bytes.length) {
       this.#bytes = new Uint8Array(Math.max(MiB(1), footer.length))
       this.#used = 0

@@ -9,18 +9,18 @@ export class BlockCache {
   readonly #maxBytes: number
   /** In LRU order: the least recently used block is first. */
   readonly #blocks = new Map<number, CachedBlock>()
-  #heldBytes = 0
+  #usedBytes = 0
 
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes
   }
 
-  get heldBytes(): number {
-    return this.#heldBytes
+  get usedBytes(): number {
+    return this.#usedBytes
   }
 
   get(slot: number, offset: number): Uint8Array | undefined {
-    const key = keyOf(slot, offset)
+    const key = cacheKey(slot, offset)
     const block = this.#blocks.get(key)
     if (block === undefined) return undefined
     this.#blocks.delete(key)
@@ -31,12 +31,12 @@ export class BlockCache {
   /** A block larger than the cache is not cached. */
   put(slot: number, offset: number, bytes: Uint8Array): void {
     if (bytes.length > this.#maxBytes) return
-    const key = keyOf(slot, offset)
+    const key = cacheKey(slot, offset)
     this.#remove(key)
     this.#blocks.set(key, { slot, bytes })
-    this.#heldBytes += bytes.length
+    this.#usedBytes += bytes.length
     for (const oldest of this.#blocks.keys()) {
-      if (this.#heldBytes <= this.#maxBytes) break
+      if (this.#usedBytes <= this.#maxBytes) break
       this.#remove(oldest)
     }
   }
@@ -48,14 +48,14 @@ export class BlockCache {
 
   clear(): void {
     this.#blocks.clear()
-    this.#heldBytes = 0
+    this.#usedBytes = 0
   }
 
   #remove(key: number): void {
     const block = this.#blocks.get(key)
     if (block === undefined) return
     this.#blocks.delete(key)
-    this.#heldBytes -= block.bytes.length
+    this.#usedBytes -= block.bytes.length
   }
 }
 
@@ -63,6 +63,6 @@ export class BlockCache {
  * Combines slot and offset into a unique number. Offsets are below 2^32 and slots are small, so the result is a safe
  * integer.
  */
-function keyOf(slot: number, offset: number): number {
+function cacheKey(slot: number, offset: number): number {
   return slot * 2 ** 32 + offset
 }

@@ -1,6 +1,6 @@
 import { type Checksum, type Compressor, emptyBytes, type MaybePromise, RaftLogCorruptionError } from '@stratakv/core'
 import type { BlockCache } from './block-cache.ts'
-import type { BlockPlace } from './entry-rows.ts'
+import type { BlockLocation } from './entry-rows.ts'
 import { readEntriesBlock } from './format/batch-reader.ts'
 import type { FileTable } from './log-file.ts'
 
@@ -20,30 +20,34 @@ export class BlockReader {
   }
 
   /** Returns synchronously on a cache hit. The bytes are shared and must not be modified. */
-  read(place: BlockPlace): MaybePromise<Uint8Array> {
-    return this.#deps.cache.get(place.slot, place.offset) ?? this.#load(place)
+  read(location: BlockLocation): MaybePromise<Uint8Array> {
+    return this.#deps.cache.get(location.slot, location.offset) ?? this.#load(location)
   }
 
   /** Like `read`, but does not fill the cache. For blocks that are read only once. */
-  async readOnce(place: BlockPlace): Promise<Uint8Array> {
-    return this.#deps.cache.get(place.slot, place.offset) ?? (await this.#fetch(place))
+  async readOnce(location: BlockLocation): Promise<Uint8Array> {
+    return this.#deps.cache.get(location.slot, location.offset) ?? (await this.#fetch(location))
   }
 
-  async #load(place: BlockPlace): Promise<Uint8Array> {
-    const bytes = await this.#fetch(place)
-    this.#deps.cache.put(place.slot, place.offset, bytes)
+  async #load(location: BlockLocation): Promise<Uint8Array> {
+    const bytes = await this.#fetch(location)
+    this.#deps.cache.put(location.slot, location.offset, bytes)
     return bytes
   }
 
   /** The caller must have acquired the file, or do so before the next await. */
-  async #fetch({ slot, offset, storedBytes, isCompressed }: BlockPlace): Promise<Uint8Array> {
+  async #fetch({ slot, offset, storedBytes, isCompressed }: BlockLocation): Promise<Uint8Array> {
     // An empty block is not stored: all its entries are empty.
     if (storedBytes === 0) return emptyBytes
     const file = this.#deps.files.at(slot)
     const stored = new Uint8Array(storedBytes)
     const readBytes = await file.handle.readAt(stored, offset)
     if (readBytes < storedBytes) {
-      throw new RaftLogCorruptionError(file.path, offset, `truncated block: expected ${storedBytes} bytes, read ${readBytes}`)
+      throw new RaftLogCorruptionError(
+        file.path,
+        offset,
+        `truncated block: expected ${storedBytes} bytes, read ${readBytes}`,
+      )
     }
     const block = readEntriesBlock(stored, isCompressed ? 'lz4' : 'none', this.#deps.checksum, this.#deps.compressor)
     if (!(block instanceof Uint8Array)) throw new RaftLogCorruptionError(file.path, offset, block.detail)

@@ -13,7 +13,7 @@ import {
 /** Region that holds the in-progress marker in the target. PD never allocates region id 0. */
 const copyRegionId: RegionId = 0
 const copyKey: Uint8Array = new TextEncoder().encode('copy')
-const copyUnderWay: Uint8Array = new TextEncoder().encode('under way')
+const copyInProgress: Uint8Array = new TextEncoder().encode('under way')
 
 /** Maximum number of entries per read. Needed because empty entries never reach a byte limit. */
 const maxReadCount = 4096
@@ -102,10 +102,10 @@ export async function copyRaftLogs(
   checkArgument('target', target, is.raftLogEngine)
   checkArgument('options', options, raftLogCopyOptionsCheck)
   if (await isUnfinishedCopy(source)) throw new RaftLogUnfinishedCopyError()
-  await empty(target)
-  const regions = regionsOf(source)
+  await clearTarget(target)
+  const regions = listRegions(source)
   const copy = new CopyRun(target, regions, options)
-  await target.write([{ type: 'put', regionId: copyRegionId, key: copyKey, value: copyUnderWay }], { sync: true })
+  await target.write([{ type: 'put', regionId: copyRegionId, key: copyKey, value: copyInProgress }], { sync: true })
   for (const region of regions) {
     await copyRegion(source, region, copy)
     copy.regionDone()
@@ -125,7 +125,7 @@ interface SourceRegion {
   readonly endIndex: LogIndex
 }
 
-function regionsOf(source: RaftLogEngine): SourceRegion[] {
+function listRegions(source: RaftLogEngine): SourceRegion[] {
   return source.regions().map((regionId) => {
     const firstIndex = source.firstIndex(regionId)
     if (firstIndex === undefined) return { regionId, firstIndex: 0, endIndex: 0 }
@@ -133,13 +133,13 @@ function regionsOf(source: RaftLogEngine): SourceRegion[] {
   })
 }
 
-async function empty(target: RaftLogEngine): Promise<void> {
+async function clearTarget(target: RaftLogEngine): Promise<void> {
   const found = target.regions()
   if (found.length === 0) return
   // Ignore regions with neither entries nor values: engines may or may not list them.
   const counts = await Promise.all(found.map(async (regionId) => (await target.values(regionId)).length))
-  const full = found.filter((regionId, at) => counts[at]! > 0 || target.firstIndex(regionId) !== undefined)
-  if (full.length > 0 && !(await isUnfinishedCopy(target))) throw new RaftLogNotEmptyError(full.length)
+  const nonEmpty = found.filter((regionId, at) => counts[at]! > 0 || target.firstIndex(regionId) !== undefined)
+  if (nonEmpty.length > 0 && !(await isUnfinishedCopy(target))) throw new RaftLogNotEmptyError(nonEmpty.length)
   // The marker is removed last, so the target counts as an unfinished copy until then.
   for (const regionId of found.filter((id) => id !== copyRegionId)) {
     await target.write([{ type: 'clean', regionId }], { sync: false })
@@ -150,8 +150,8 @@ async function copyRegion(source: RaftLogEngine, region: SourceRegion, copy: Cop
   const { regionId, firstIndex, endIndex } = region
   for (let at = firstIndex; at < endIndex; ) {
     const to = Math.min(at + maxReadCount, endIndex)
-    const entries = await read(region, () => source.entries(regionId, at, to, { maxBytes: copy.leftBytes }))
-    await copy.add({ type: 'append', regionId, firstIndex: at, entries }, byteCountOf(entries))
+    const entries = await read(region, () => source.entries(regionId, at, to, { maxBytes: copy.remainingBytes }))
+    await copy.add({ type: 'append', regionId, firstIndex: at, entries }, totalByteLength(entries))
     at += entries.length
   }
   for (const [key, value] of await source.values(regionId)) {
@@ -172,16 +172,16 @@ async function read<T>({ regionId }: SourceRegion, run: () => T | Promise<T>): P
 
 /** Compares only the first and last indexes, which is cheap and enough to detect a node that is still running. */
 function checkUnchanged(source: RaftLogEngine, before: readonly SourceRegion[]): void {
-  const after = regionsOf(source)
+  const after = listRegions(source)
   const changed = after.find(({ regionId, firstIndex, endIndex }, at) => {
-    const was = before[at]
-    return was?.regionId !== regionId || was.firstIndex !== firstIndex || was.endIndex !== endIndex
+    const previous = before[at]
+    return previous?.regionId !== regionId || previous.firstIndex !== firstIndex || previous.endIndex !== endIndex
   })
   if (changed !== undefined) throw new RaftLogSourceChangedError(changed.regionId)
   if (after.length < before.length) throw new RaftLogSourceChangedError(before[after.length]!.regionId)
 }
 
-function byteCountOf(entries: readonly Uint8Array[]): number {
+function totalByteLength(entries: readonly Uint8Array[]): number {
   let byteCount = 0
   for (const entry of entries) byteCount += entry.length
   return byteCount
@@ -220,7 +220,7 @@ class CopyRun {
   }
 
   /** Remaining capacity of the current batch. */
-  get leftBytes(): number {
+  get remainingBytes(): number {
     return this.#bytesPerBatch - this.#batchBytes
   }
 

@@ -1,12 +1,12 @@
 import { assert, isPromise, type MaybePromise, RaftLogCorruptionError } from '@stratakv/core'
 import type { BlockReader } from './block-reader.ts'
-import type { BlockPlace } from './entry-rows.ts'
+import type { BlockLocation } from './entry-rows.ts'
 import type { FileTable } from './log-file.ts'
-import type { RegionLog } from './region-log.ts'
+import type { MemTable } from './memtable.ts'
 
 /** Consecutive entries in the same block. */
 interface BlockRun {
-  readonly place: BlockPlace
+  readonly location: BlockLocation
   /** Two numbers for each entry: its offset and its length in the block. */
   readonly spans: number[]
 }
@@ -24,14 +24,14 @@ export class EntryReader {
    * Reads the payloads of up to `count` entries starting at `row`: as many as fit in `maxBytes`, but at least one.
    * Locations are resolved synchronously, so concurrent writes and purges do not affect the result.
    */
-  read(region: RegionLog, row: number, count: number, maxBytes: number): MaybePromise<Uint8Array[]> {
-    const runs = runsOf(region, row, count, maxBytes)
+  read(region: MemTable, row: number, count: number, maxBytes: number): MaybePromise<Uint8Array[]> {
+    const runs = groupByBlock(region, row, count, maxBytes)
     const entries: Uint8Array[] = []
     for (let at = 0; at < runs.length; at++) {
       const run = runs[at]!
-      const block = this.#blocks.read(run.place)
+      const block = this.#blocks.read(run.location)
       if (isPromise(block)) return this.#readRest(runs, at, block, entries)
-      this.#cut(run, block, entries)
+      this.#sliceEntries(run, block, entries)
     }
     return entries
   }
@@ -43,13 +43,13 @@ export class EntryReader {
     entries: Uint8Array[],
   ): Promise<Uint8Array[]> {
     // Pin the remaining files so that a purge cannot remove them before they are read.
-    const files = runs.slice(from).map(({ place }) => this.#files.at(place.slot))
+    const files = runs.slice(from).map(({ location }) => this.#files.at(location.slot))
     for (const file of files) file.acquire()
     try {
       let pending: MaybePromise<Uint8Array> = first
       for (let at = from; at < runs.length; at++) {
-        if (at > from) pending = this.#blocks.read(runs[at]!.place)
-        this.#cut(runs[at]!, await pending, entries)
+        if (at > from) pending = this.#blocks.read(runs[at]!.location)
+        this.#sliceEntries(runs[at]!, await pending, entries)
       }
       return entries
     } finally {
@@ -57,14 +57,14 @@ export class EntryReader {
     }
   }
 
-  #cut({ place, spans }: BlockRun, block: Uint8Array, entries: Uint8Array[]): void {
+  #sliceEntries({ location, spans }: BlockRun, block: Uint8Array, entries: Uint8Array[]): void {
     for (let at = 0; at < spans.length; at += 2) {
       const begin = spans[at]!
       const end = begin + spans[at + 1]!
       if (end > block.length) {
         throw new RaftLogCorruptionError(
-          this.#pathOf(place),
-          place.offset,
+          this.#pathOf(location),
+          location.offset,
           `entry ends at offset ${end}, past the block size of ${block.length}`,
         )
       }
@@ -72,12 +72,12 @@ export class EntryReader {
     }
   }
 
-  #pathOf(place: BlockPlace): string {
-    return this.#files.at(place.slot).path
+  #pathOf(location: BlockLocation): string {
+    return this.#files.at(location.slot).path
   }
 }
 
-function runsOf(region: RegionLog, row: number, count: number, maxBytes: number): BlockRun[] {
+function groupByBlock(region: MemTable, row: number, count: number, maxBytes: number): BlockRun[] {
   const { rows } = region
   assert(row >= 0 && row + count <= rows.count, 'rows must be in range')
   const runs: BlockRun[] = []
@@ -89,9 +89,9 @@ function runsOf(region: RegionLog, row: number, count: number, maxBytes: number)
     const offset = rows.blockOffset(at)
     const slot = rows.slot(at)
     let run = runs.at(-1)
-    if (run === undefined || run.place.slot !== slot || run.place.offset !== offset) {
+    if (run === undefined || run.location.slot !== slot || run.location.offset !== offset) {
       run = {
-        place: { slot, offset, storedBytes: rows.storedBytes(at), isCompressed: rows.isCompressed(at) },
+        location: { slot, offset, storedBytes: rows.storedBytes(at), isCompressed: rows.isCompressed(at) },
         spans: [],
       }
       runs.push(run)

@@ -8,7 +8,7 @@ const minRowCount = 8
 const compressedBit = 0x8000_0000
 
 /** The location of a block in a file. A block holds the entries of one batch. */
-export interface BlockPlace {
+export interface BlockLocation {
   readonly slot: number
   /** Offset in the file, in bytes. */
   readonly offset: number
@@ -37,17 +37,17 @@ export class EntryRows {
   }
 
   /** Adds `count` entries of one block. The first starts at `begin`, and `ends` holds the end offset of each. */
-  pushRun(block: BlockPlace, begin: number, ends: ArrayLike<number>, count: number): void {
+  pushRun(block: BlockLocation, begin: number, ends: ArrayLike<number>, count: number): void {
     const needed = this.#count + count
-    if (needed > this.#capacity) this.#resize(powerOfTwo(needed))
+    if (needed > this.#capacity) this.#resize(nextPowerOfTwo(needed))
     const words = this.#words
     const mask = this.#capacity - 1
     const compressed = block.isCompressed ? compressedBit : 0
-    let place = this.#head + this.#count
+    let position = this.#head + this.#count
     let entryBegin = begin
     for (let entry = 0; entry < count; entry++) {
       const end = ends[entry]!
-      const at = (place++ & mask) * wordsPerRow
+      const at = (position++ & mask) * wordsPerRow
       words[at] = block.slot
       words[at + 1] = block.offset
       words[at + 2] = block.storedBytes
@@ -58,7 +58,7 @@ export class EntryRows {
     this.#count = needed
   }
 
-  replace(row: number, block: BlockPlace, entryOffset: number, entryBytes: number): void {
+  replace(row: number, block: BlockLocation, entryOffset: number, entryBytes: number): void {
     const at = this.#at(row)
     const words = this.#words
     words[at] = block.slot
@@ -97,7 +97,7 @@ export class EntryRows {
     this.#head = this.#capacity === 0 ? 0 : (this.#head + count) & (this.#capacity - 1)
     this.#count -= count
     // Shrink only well below half, so that repeated growth and compaction does not resize every time.
-    if (this.#count <= this.#capacity / 8) this.#resize(powerOfTwo(this.#count * 2))
+    if (this.#count <= this.#capacity / 8) this.#resize(nextPowerOfTwo(this.#count * 2))
   }
 
   /** Drops `row` and all later rows. */
@@ -107,9 +107,9 @@ export class EntryRows {
   }
 
   /** Appends the rows of `next` and returns `this`. */
-  joined(next: EntryRows): EntryRows {
+  appendRows(next: EntryRows): EntryRows {
     const needed = this.#count + next.#count
-    if (needed > this.#capacity) this.#resize(powerOfTwo(needed))
+    if (needed > this.#capacity) this.#resize(nextPowerOfTwo(needed))
     for (let row = 0; row < next.#count; row++) {
       const from = next.#at(row)
       this.#count++
@@ -138,6 +138,6 @@ export class EntryRows {
 }
 
 /** Rounds `count` up to a power of two. Returns 1 for 0. */
-function powerOfTwo(count: number): number {
+function nextPowerOfTwo(count: number): number {
   return 2 ** Math.ceil(Math.log2(Math.max(1, count)))
 }

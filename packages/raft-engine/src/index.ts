@@ -4,6 +4,8 @@
  *
  * @packageDocumentation
  */
+
+export { RaftEngineReservedKeyError } from './atomic-group.ts'
 export {
   copyRaftLogs,
   isUnfinishedCopy,
@@ -22,7 +24,6 @@ export {
   maxFileHeaderBytes,
 } from './format/file-header.ts'
 export { type LogFileName, type LogQueue, logFileName, parseFileName, reservedFileName } from './format/file-name.ts'
-export { RaftEngineReservedKeyError } from './group-marks.ts'
 export type { RaftEngineListener } from './listener.ts'
 export { RaftEngineOptionError, type RaftEngineOptions, type RecoveryMode } from './options.ts'
 export { openRaftEngine, type RaftEngine, type RaftEngineDeps, type RaftEngineStats } from './raft-engine.ts'

@@ -47,7 +47,7 @@ export class LiveCounts {
   }
 
   /** Called after the rewrite queue was rewritten and its old files purged: everything that remains is live. */
-  rewriteQueueCopied(): void {
+  resetGarbage(): void {
     this.#rewrittenCount = this.#live.rewrite
   }
 }

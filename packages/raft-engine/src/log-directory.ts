@@ -46,8 +46,8 @@ export async function listLogFiles(fileSystem: FileSystem, options: SanitizedOpt
   }
   for (const files of Object.values(found)) files.sort((left, right) => left.seq - right.seq)
   return {
-    append: lastRun(found.append, options.recoveryMode),
-    rewrite: lastRun(found.rewrite, options.recoveryMode),
+    append: filesAfterLastGap(found.append, options.recoveryMode),
+    rewrite: filesAfterLastGap(found.rewrite, options.recoveryMode),
     reserved: found.reserved,
   }
 }
@@ -61,14 +61,14 @@ function directoriesOf({ directory, spillDirectory }: SanitizedOptions): string[
  * before the next, so a crash cannot cause a gap: a needed file was deleted by hand, or an old one was restored. (The
  * Rust engine silently ignores the files before a gap. We do so only in `tolerate-any-corruption` mode.)
  */
-function lastRun(files: readonly NamedFile[], mode: RecoveryMode): readonly NamedFile[] {
+function filesAfterLastGap(files: readonly NamedFile[], mode: RecoveryMode): readonly NamedFile[] {
   let start = files.length
   while (start > 0 && (start === files.length || files[start - 1]!.seq === files[start]!.seq - 1)) start--
   if (start === 0) return files
   const { seq, path } = files[start]!
   if (mode === 'tolerate-any-corruption') return files.slice(start)
-  const isTwice = files[start - 1]!.seq === seq
-  const detail = isTwice
+  const isDuplicate = files[start - 1]!.seq === seq
+  const detail = isDuplicate
     ? `duplicate log file, also found at ${files[start - 1]!.path}`
     : `the preceding log file is missing; the last file before the gap is ${files[start - 1]!.path}`
   throw new RaftLogCorruptionError(

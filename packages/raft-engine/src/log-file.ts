@@ -21,7 +21,7 @@ export class LogFile {
   /** Number of live entries and values in this file, plus the live atomic groups that begin in it. */
   liveCount = 0
   #readerCount = 0
-  #whenUnread: (() => void) | undefined
+  #onReleased: (() => void) | undefined
 
   constructor(
     fields: Pick<LogFile, 'queue' | 'seq' | 'slot' | 'directory' | 'path' | 'handle' | 'header' | 'endOffset'>,
@@ -51,17 +51,17 @@ export class LogFile {
   release(): void {
     this.#readerCount--
     assert(this.#readerCount >= 0, 'release() must match an acquire()')
-    if (this.#readerCount === 0) this.#whenUnread?.()
+    if (this.#readerCount === 0) this.#onReleased?.()
   }
 
   /**
    * Resolves when all readers have released the file. Call it only once no memtable refers to the file, so that no new
    * reader can acquire it.
    */
-  async unread(): Promise<void> {
+  async waitForReaders(): Promise<void> {
     if (this.#readerCount === 0) return
     await new Promise<void>((resolve) => {
-      this.#whenUnread = resolve
+      this.#onReleased = resolve
     })
   }
 }

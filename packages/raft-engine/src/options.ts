@@ -78,8 +78,8 @@ export class RaftEngineOptionError extends StrataError {
   /** Name of the option as in TiKV's configuration file, such as `raft-engine.purge-threshold`. */
   readonly key: string
   readonly value: unknown
-  constructor(key: string, value: unknown, takes: string) {
-    super(`raft-engine.${key} is ${String(value)}; expected ${takes}`)
+  constructor(key: string, value: unknown, expected: string) {
+    super(`raft-engine.${key} is ${String(value)}; expected ${expected}`)
     this.key = `raft-engine.${key}`
     this.value = value
   }
@@ -90,17 +90,17 @@ const maxTargetFileSize = GiB(2)
 
 /** Fills in the defaults. @throws RaftEngineOptionError */
 export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
-  const check = (ok: boolean, key: string, value: unknown, takes: string): void => {
-    if (!ok) throw new RaftEngineOptionError(key, value, takes)
+  const check = (ok: boolean, key: string, value: unknown, expected: string): void => {
+    if (!ok) throw new RaftEngineOptionError(key, value, expected)
   }
   const size = (
     key: string,
     value: number,
     min: number,
-    takes: string,
+    expected: string,
     max: number = Number.MAX_SAFE_INTEGER,
   ): number => {
-    check(Number.isSafeInteger(value) && value >= min && value <= max, key, value, takes)
+    check(Number.isSafeInteger(value) && value >= min && value <= max, key, value, expected)
     return value
   }
   const { directory, spillDirectory, memoryLimit } = options

@@ -15,7 +15,7 @@ export interface PurgeCandidate {
   hasEntriesUpTo(count: number, seq: number): boolean
 }
 
-export interface PurgeMarks {
+export interface PurgeWatermarks {
   /** A region with live data in files before this one counts as old. */
   readonly compactSeq: number
   /** The purge tries to empty the files up to this one. */
@@ -31,10 +31,10 @@ export interface PurgePlan {
 }
 
 /** Watermarks at 20% and 70% of the files from `firstSeq` to `activeSeq`. Neither is the active file. */
-export function purgeMarks(firstSeq: number, activeSeq: number): PurgeMarks {
+export function purgeWatermarks(firstSeq: number, activeSeq: number): PurgeWatermarks {
   const fileCount = activeSeq - firstSeq + 1
-  const mark = (tenths: number) => Math.min(firstSeq + Math.floor((fileCount * tenths) / 10), activeSeq - 1)
-  return { compactSeq: mark(2), rewriteSeq: mark(7) }
+  const watermark = (tenths: number) => Math.min(firstSeq + Math.floor((fileCount * tenths) / 10), activeSeq - 1)
+  return { compactSeq: watermark(2), rewriteSeq: watermark(7) }
 }
 
 /**
@@ -46,7 +46,7 @@ export function purgeMarks(firstSeq: number, activeSeq: number): PurgeMarks {
  */
 export function planPurge(
   candidates: Iterable<PurgeCandidate>,
-  { compactSeq, rewriteSeq }: PurgeMarks,
+  { compactSeq, rewriteSeq }: PurgeWatermarks,
   reportCounts: ReadonlyMap<RegionId, number>,
 ): PurgePlan {
   const rewrite: RegionId[] = []

@@ -1,22 +1,22 @@
 import type { Clock, RegionId } from '@stratakv/core'
 import type { LiveCounts } from './live-counts.ts'
 import type { FileTable } from './log-file.ts'
-import type { LogPipe } from './log-pipe.ts'
+import type { MemTable } from './memtable.ts'
+import type { MemTables, RewriteTombstones } from './memtables.ts'
 import type { RaftEngineMetrics } from './metrics.ts'
 import type { SanitizedOptions } from './options.ts'
+import type { PipeLog } from './pipe-log.ts'
 import type { Poison } from './poison.ts'
-import { heavyEntryCount, type PurgeCandidate, planPurge, purgeMarks } from './purge-plan.ts'
-import type { RegionLog } from './region-log.ts'
-import type { RegionLogs, RewriteMarks } from './region-logs.ts'
+import { heavyEntryCount, type PurgeCandidate, planPurge, purgeWatermarks } from './purge-plan.ts'
 import type { Rewriter } from './rewriter.ts'
 
 export interface PurgerDeps {
   readonly clock: Clock
   readonly files: FileTable
   readonly counts: LiveCounts
-  readonly regions: RegionLogs
-  readonly append: LogPipe
-  readonly rewrite: LogPipe
+  readonly regions: MemTables
+  readonly append: PipeLog
+  readonly rewrite: PipeLog
   readonly rewriter: Rewriter
   readonly metrics: RaftEngineMetrics
   readonly poison: Poison
@@ -54,16 +54,16 @@ export class Purger {
     const { clock, metrics, poison } = this.#deps
     poison.check()
     const started = clock.now()
-    const named = new Set<RegionId>()
-    if (this.#isRewriteQueueDue()) await this.#copyRewriteQueue(named)
-    if (this.#isAppendQueueDue()) await this.#purgeAppendQueue(named)
-    this.#nameLongLogs(named)
+    const regionsToCompact = new Set<RegionId>()
+    if (this.#isRewriteQueueDue()) await this.#purgeRewriteQueue(regionsToCompact)
+    if (this.#isAppendQueueDue()) await this.#purgeAppendQueue(regionsToCompact)
+    this.#reportLongLogs(regionsToCompact)
     metrics.purged(clock.now() - started)
     metrics.entryCount('append', this.#deps.counts.live('append'))
     metrics.entryCount('rewrite', this.#deps.counts.live('rewrite'))
     metrics.memoryUsage(this.#deps.regions.memoryBytes)
     // Regions that were cleaned in the meantime cannot be compacted.
-    return [...named].filter((regionId) => this.#deps.regions.get(regionId) !== undefined)
+    return [...regionsToCompact].filter((regionId) => this.#deps.regions.get(regionId) !== undefined)
   }
 
   #isRewriteQueueDue(): boolean {
@@ -81,44 +81,44 @@ export class Purger {
   }
 
   /** Rewrites all live data of the rewrite queue to new files at its end, and purges the old files. */
-  async #copyRewriteQueue(named: Set<RegionId>): Promise<void> {
+  async #purgeRewriteQueue(regionsToCompact: Set<RegionId>): Promise<void> {
     const { rewrite, rewriter, regions, counts } = this.#deps
     await rewrite.rotate()
     const lastOldSeq = rewrite.active.seq - 1
     const rewritten = [...regions.all()].filter(({ mayHaveRewrites }) => mayHaveRewrites)
-    for (const { id, rewriteCount } of rewritten) if (rewriteCount > heavyEntryCount) named.add(id)
-    await rewriter.copyRewritten(present(rewritten, regions), lastOldSeq)
+    for (const { id, rewriteCount } of rewritten) if (rewriteCount > heavyEntryCount) regionsToCompact.add(id)
+    await rewriter.rewriteRewriteQueue(skipCleaned(rewritten, regions), lastOldSeq)
     await rewriter.sync()
     await this.#purgeTo(rewrite, lastOldSeq + 1)
-    if (rewrite.firstSeq > lastOldSeq) counts.rewriteQueueCopied()
+    if (rewrite.firstSeq > lastOldSeq) counts.resetGarbage()
   }
 
   /** Empties the oldest append files and removes them. */
-  async #purgeAppendQueue(named: Set<RegionId>): Promise<void> {
+  async #purgeAppendQueue(regionsToCompact: Set<RegionId>): Promise<void> {
     const { append, rewriter, regions } = this.#deps
     // All writes to files before this one are in the memtables: groups are written sequentially, and a group rotates
     // before it writes.
     const barrierSeq = append.active.seq
-    await this.#writeMarks(regions.takeMarks())
-    const { compactSeq, rewriteSeq } = purgeMarks(append.firstSeq, barrierSeq)
+    await this.#writeTombstones(regions.takeTombstones())
+    const { compactSeq, rewriteSeq } = purgeWatermarks(append.firstSeq, barrierSeq)
     const plan = planPurge(this.#candidates(), { compactSeq, rewriteSeq }, this.#reportCounts)
     this.#reportCounts = plan.reportCounts
-    for (const regionId of plan.report) named.add(regionId)
+    for (const regionId of plan.report) regionsToCompact.add(regionId)
     const chosen = plan.rewrite.map((regionId) => regions.get(regionId)).filter((region) => region !== undefined)
-    await rewriter.copyAppended(present(chosen, regions), rewriteSeq)
+    await rewriter.rewriteAppendQueue(skipCleaned(chosen, regions), rewriteSeq)
     await rewriter.sync()
     const deadSeq = Math.min(barrierSeq, append.firstLiveSeq())
     // These tombstones cover the files purged now. A file that becomes dead later waits, with its tombstones, for the
     // next purge.
-    if (deadSeq > append.firstSeq) await this.#writeMarks(regions.takeCompactions())
+    if (deadSeq > append.firstSeq) await this.#writeTombstones(regions.takeCompactions())
     await this.#purgeTo(append, deadSeq)
   }
 
-  async #writeMarks(marks: RewriteMarks): Promise<void> {
+  async #writeTombstones(tombstones: RewriteTombstones): Promise<void> {
     try {
-      await this.#deps.rewriter.writeMarks(marks)
+      await this.#deps.rewriter.writeTombstones(tombstones)
     } catch (error) {
-      this.#deps.regions.giveBack(marks)
+      this.#deps.regions.restoreTombstones(tombstones)
       throw error
     }
   }
@@ -127,7 +127,7 @@ export class Purger {
    * Removes the oldest files below `seq` that have no live data, after syncing the writes that superseded their
    * contents.
    */
-  async #purgeTo(pipe: LogPipe, seq: number): Promise<void> {
+  async #purgeTo(pipe: PipeLog, seq: number): Promise<void> {
     const liveSeq = Math.min(seq, pipe.firstLiveSeq())
     if (liveSeq > pipe.firstSeq) await this.#deps.syncAppended()
     await pipe.purgeTo(liveSeq)
@@ -148,7 +148,7 @@ export class Purger {
     }
   }
 
-  #firstAppendSeq(region: RegionLog): number | undefined {
+  #firstAppendSeq(region: MemTable): number | undefined {
     const { files } = this.#deps
     let first: number | undefined
     if (region.rewriteCount < region.rows.count) first = files.at(region.rows.slot(region.rewriteCount)).seq
@@ -162,7 +162,7 @@ export class Purger {
   /**
    * If the memtables exceed the memory limit, reports the regions with the longest logs until they cover the excess.
    */
-  #nameLongLogs(named: Set<RegionId>): void {
+  #reportLongLogs(regionsToCompact: Set<RegionId>): void {
     const { memoryLimit } = this.#options
     if (memoryLimit === undefined) return
     let excessBytes = this.#deps.regions.memoryBytes - memoryLimit
@@ -172,13 +172,13 @@ export class Purger {
       .sort((left, right) => right.rows.count - left.rows.count)
     for (const region of longest) {
       if (excessBytes <= 0) break
-      named.add(region.id)
+      regionsToCompact.add(region.id)
       excessBytes -= region.rows.memoryBytes
     }
   }
 }
 
 /** Skips regions that were cleaned before the iteration reaches them. */
-function* present(chosen: readonly RegionLog[], regions: RegionLogs): Iterable<RegionLog> {
+function* skipCleaned(chosen: readonly MemTable[], regions: MemTables): Iterable<MemTable> {
   for (const region of chosen) if (regions.get(region.id) === region) yield region
 }

@@ -34,14 +34,14 @@ import { type RaftEngineListener, raftEngineListenerCheck } from './listener.ts'
 import { LiveCounts } from './live-counts.ts'
 import { listLogFiles, lockDirectories } from './log-directory.ts'
 import { FileTable } from './log-file.ts'
-import { LogPipe, type LogPipeDeps } from './log-pipe.ts'
+import { MemTables } from './memtables.ts'
 import { RaftEngineMetrics } from './metrics.ts'
 import { type RaftEngineOptions, raftEngineOptionsCheck, sanitizeOptions } from './options.ts'
+import { PipeLog, type PipeLogDeps } from './pipe-log.ts'
 import { Poison } from './poison.ts'
 import { Purger } from './purger.ts'
 import { recoverQueue } from './recovery.ts'
 import { RecycledFiles, removeDurably } from './recycled-files.ts'
-import { RegionLogs } from './region-logs.ts'
 import { Replay } from './replay.ts'
 import { Rewriter } from './rewriter.ts'
 import { WriteQueue } from './write-queue.ts'
@@ -100,20 +100,20 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
   const cache = new BlockCache(sanitized.readCacheSize)
   const files = new FileTable(({ slot }) => cache.dropFile(slot))
   const counts = new LiveCounts(files)
-  const regions = new RegionLogs(counts)
+  const regions = new MemTables(counts)
   const metrics = new RaftEngineMetrics(deps.telemetry ?? noTelemetry())
   const poison = new Poison()
   const locks = await lockDirectories(fileSystem, sanitized)
-  const pipes: LogPipe[] = []
+  const pipes: PipeLog[] = []
   try {
     const contents = await listLogFiles(fileSystem, sanitized)
-    const replay = new Replay(regions, new RegionLogs(counts), new BatchReader(checksum))
+    const replay = new Replay(regions, new MemTables(counts), new BatchReader(checksum))
     const recovery = { fileSystem, checksum, files, replay }
     const recycled = sanitized.enableLogRecycle ? new RecycledFiles(fileSystem, sanitized, metrics) : undefined
-    const pipeDeps: LogPipeDeps = { fileSystem, clock, files, metrics, listeners, poison, recycled }
-    const open = async (queue: 'append' | 'rewrite'): Promise<LogPipe> => {
+    const pipeDeps: PipeLogDeps = { fileSystem, clock, files, metrics, listeners, poison, recycled }
+    const open = async (queue: 'append' | 'rewrite'): Promise<PipeLog> => {
       const recovered = await recoverQueue(queue, contents[queue], recovery, sanitized)
-      const pipe = new LogPipe(queue, pipeDeps, sanitized, recovered)
+      const pipe = new PipeLog(queue, pipeDeps, sanitized, recovered)
       pipes.push(pipe)
       return pipe
     }
@@ -141,7 +141,7 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
       metrics,
       listeners,
       poison,
-      hasOtherRoom: () => sanitized.spillDirectory !== undefined || (recycled?.count ?? 0) > 0,
+      hasFallbackSpace: () => sanitized.spillDirectory !== undefined || (recycled?.count ?? 0) > 0,
     })
     const syncAppended = async (): Promise<void> => {
       if (!append.isSynced) await writes.write([], true)
@@ -186,15 +186,15 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
 /** Maximum WASM memory of one batch writer, which must hold the largest write and its compressed form. */
 const maxArenaBytes = 2 ** 32 - 65536
 
-interface Parts {
+interface Components {
   readonly clock: Clock
   readonly files: FileTable
   readonly counts: LiveCounts
-  readonly regions: RegionLogs
+  readonly regions: MemTables
   readonly cache: BlockCache
   readonly metrics: RaftEngineMetrics
-  readonly append: LogPipe
-  readonly rewrite: LogPipe
+  readonly append: PipeLog
+  readonly rewrite: PipeLog
   readonly recycled: RecycledFiles | undefined
   readonly writes: WriteQueue
   readonly purger: Purger
@@ -205,11 +205,11 @@ interface Parts {
 
 class OpenRaftEngine implements RaftEngine {
   readonly supports = { durable: true }
-  readonly #parts: Parts
+  readonly #components: Components
   #closing: Promise<void> | undefined
 
-  constructor(parts: Parts) {
-    this.#parts = parts
+  constructor(components: Components) {
+    this.#components = components
   }
 
   write(changes: readonly RaftLogChange[], options: RaftLogWriteOptions): Promise<number> {
@@ -220,20 +220,20 @@ class OpenRaftEngine implements RaftEngine {
       return Promise.reject(error)
     }
     const { sync } = options
-    if (this.#closing !== undefined) return Promise.reject(closed())
-    return this.#parts.writes.write(changes, sync)
+    if (this.#closing !== undefined) return Promise.reject(closedError())
+    return this.#components.writes.write(changes, sync)
   }
 
   async sync(): Promise<void> {
     this.#checkOpen()
-    await this.#parts.writes.write([], true)
+    await this.#components.writes.write([], true)
   }
 
   get(regionId: RegionId, key: Uint8Array): Uint8Array | undefined {
     checkArgument('regionId', regionId, is.unsigned)
     checkBytes('key', key)
     this.#checkOpen()
-    const { clock, metrics, regions } = this.#parts
+    const { clock, metrics, regions } = this.#components
     const started = clock.now()
     const value = regions.get(regionId)?.get(key)?.value
     metrics.valueRead(clock.now() - started)
@@ -244,18 +244,18 @@ class OpenRaftEngine implements RaftEngine {
     checkArgument('regionId', regionId, is.unsigned)
     checkArgument('range', range, raftLogValueRangeCheck)
     this.#checkOpen()
-    return this.#parts.regions.get(regionId)?.values(range) ?? []
+    return this.#components.regions.get(regionId)?.values(range) ?? []
   }
 
   entry(regionId: RegionId, index: LogIndex): MaybePromise<Uint8Array | undefined> {
     checkArgument('regionId', regionId, is.unsigned)
     checkArgument('index', index, is.anyNumber)
     this.#checkOpen()
-    const region = this.#parts.regions.get(regionId)
+    const region = this.#components.regions.get(regionId)
     const firstIndex = region?.firstIndex
     if (region === undefined || firstIndex === undefined) return undefined
     if (index < firstIndex || index > region.lastIndex!) return undefined
-    const read = this.#parts.entries.read(region, region.rowOf(index), 1, 0)
+    const read = this.#components.entries.read(region, region.rowOf(index), 1, 0)
     return read instanceof Promise ? read.then(([entry]) => entry) : read[0]
   }
 
@@ -272,15 +272,15 @@ class OpenRaftEngine implements RaftEngine {
     const { maxBytes = Number.POSITIVE_INFINITY } = options
     this.#checkOpen()
     if (from >= to) return []
-    const region = this.#parts.regions.get(regionId)
+    const region = this.#components.regions.get(regionId)
     const firstIndex = region?.firstIndex
     if (region === undefined || firstIndex === undefined) throw new RaftLogUnavailableError(regionId, from, undefined)
     if (from < firstIndex) throw new RaftLogCompactedError(regionId, from, firstIndex)
     const lastIndex = region.lastIndex!
     if (to > lastIndex + 1) throw new RaftLogUnavailableError(regionId, Math.max(from, lastIndex + 1), lastIndex)
-    const { clock, metrics } = this.#parts
+    const { clock, metrics } = this.#components
     const started = clock.now()
-    const read = this.#parts.entries.read(region, region.rowOf(from), to - from, maxBytes)
+    const read = this.#components.entries.read(region, region.rowOf(from), to - from, maxBytes)
     if (!(read instanceof Promise)) {
       metrics.entriesRead(clock.now() - started, read.length)
       return read
@@ -294,33 +294,33 @@ class OpenRaftEngine implements RaftEngine {
   firstIndex(regionId: RegionId): LogIndex | undefined {
     checkArgument('regionId', regionId, is.unsigned)
     this.#checkOpen()
-    return this.#parts.regions.get(regionId)?.firstIndex
+    return this.#components.regions.get(regionId)?.firstIndex
   }
 
   lastIndex(regionId: RegionId): LogIndex | undefined {
     checkArgument('regionId', regionId, is.unsigned)
     this.#checkOpen()
-    return this.#parts.regions.get(regionId)?.lastIndex
+    return this.#components.regions.get(regionId)?.lastIndex
   }
 
   regions(): RegionId[] {
     this.#checkOpen()
-    return this.#parts.regions.ids()
+    return this.#components.regions.ids()
   }
 
   purge(): Promise<RegionId[]> {
-    if (this.#closing !== undefined) return Promise.reject(closed())
-    return this.#parts.purger.purge()
+    if (this.#closing !== undefined) return Promise.reject(closedError())
+    return this.#components.purger.purge()
   }
 
   usedBytes(): number {
     this.#checkOpen()
-    return this.#parts.append.usedBytes + this.#parts.rewrite.usedBytes
+    return this.#components.append.usedBytes + this.#components.rewrite.usedBytes
   }
 
   get stats(): RaftEngineStats {
     this.#checkOpen()
-    const { append, rewrite, recycled, counts, regions, cache } = this.#parts
+    const { append, rewrite, recycled, counts, regions, cache } = this.#components
     return {
       appendFileCount: append.fileCount,
       rewriteFileCount: rewrite.fileCount,
@@ -330,7 +330,7 @@ class OpenRaftEngine implements RaftEngine {
       appendLiveCount: counts.live('append'),
       rewriteLiveCount: counts.live('rewrite'),
       rewriteGarbageRatio: counts.garbageRatio,
-      memoryBytes: regions.memoryBytes + cache.heldBytes,
+      memoryBytes: regions.memoryBytes + cache.usedBytes,
     }
   }
 
@@ -340,7 +340,7 @@ class OpenRaftEngine implements RaftEngine {
   }
 
   async #close(): Promise<void> {
-    const { writes, purger, append, rewrite, recycled, cache, poison, locks } = this.#parts
+    const { writes, purger, append, rewrite, recycled, cache, poison, locks } = this.#components
     await writes.idle()
     await purger.idle()
     try {
@@ -354,10 +354,10 @@ class OpenRaftEngine implements RaftEngine {
   }
 
   #checkOpen(): void {
-    if (this.#closing !== undefined) throw closed()
+    if (this.#closing !== undefined) throw closedError()
   }
 }
 
-function closed(): ClosedError {
+function closedError(): ClosedError {
   return new ClosedError('Raft engine')
 }

@@ -33,29 +33,29 @@ export async function recoverQueue(
   options: SanitizedOptions,
 ): Promise<LogFile[]> {
   const recovered: LogFile[] = []
-  const ahead: Promise<OpenedFile>[] = []
+  const prefetched: Promise<OpenedFile>[] = []
   let nextAt = 0
   const readAhead = (): void => {
-    while (nextAt < names.length && ahead.length < options.recoveryThreads) {
+    while (nextAt < names.length && prefetched.length < options.recoveryThreads) {
       const opened = openFile(names[nextAt]!, nextAt === names.length - 1, deps, options)
       // The error surfaces when this file is replayed. Suppress the unhandled rejection in case another file fails
       // first.
       opened.catch(() => {})
-      ahead.push(opened)
+      prefetched.push(opened)
       nextAt++
     }
   }
   try {
     for (const [at, name] of names.entries()) {
       readAhead()
-      const opened = await ahead.shift()!
+      const opened = await prefetched.shift()!
       readAhead()
       recovered.push(await recoverFile(queue, name, opened, at === names.length - 1, deps, options))
     }
     return recovered
   } catch (error) {
     for (const { handle } of recovered) await handle.close()
-    for (const opened of await Promise.allSettled(ahead)) {
+    for (const opened of await Promise.allSettled(prefetched)) {
       if (opened.status === 'fulfilled') await opened.value.handle.close()
     }
     throw error
@@ -82,13 +82,13 @@ async function openFile(
       if (!mayBeNew || mode === 'absolute-consistency' || (!isLast && mode !== 'tolerate-any-corruption')) {
         throw new RaftLogCorruptionError(path, 0, header.detail)
       }
-      return { handle, header: await beginAnew(handle, options), scan: undefined }
+      return { handle, header: await reinitializeFile(handle, options), scan: undefined }
     }
     const scan = await scanBatches(handle, header, {
       minReadBytes: options.recoveryReadBlockSize,
       // Only in the last file can writes be torn: each other file was synced before the next one was started. Any write since the
       // last sync can be torn, not only the last one.
-      checkBlocks: isLast ? checksum : undefined,
+      blockChecksum: isLast ? checksum : undefined,
     })
     return { handle, header, scan }
   } catch (error) {
@@ -97,7 +97,7 @@ async function openFile(
   }
 }
 
-async function beginAnew(handle: File, { formatVersion }: SanitizedOptions): Promise<FileHeader> {
+async function reinitializeFile(handle: File, { formatVersion }: SanitizedOptions): Promise<FileHeader> {
   const bytes = encodeFileHeader(formatVersion)
   await handle.truncate(0)
   await handle.writeAt([bytes], 0)
@@ -117,7 +117,7 @@ async function recoverFile(
   try {
     let fault = scan?.fault
     for (const batch of scan?.batches ?? []) {
-      const detail = batch.isBlockBad ? 'checksum mismatch in an entries block' : replay.batch(file, batch)
+      const detail = batch.isBlockCorrupt ? 'checksum mismatch in an entries block' : replay.batch(file, batch)
       if (detail !== undefined) {
         fault = { offset: file.endOffset, detail }
         break

@@ -27,9 +27,9 @@ export class RecycledFiles {
   readonly #metrics: RaftEngineMetrics
   #spare: SpareFile[] = []
   /** Files older than the spare ones, awaiting removal. */
-  readonly #leaving: SpareFile[] = []
+  readonly #pendingRemoval: SpareFile[] = []
   /** Set while a spare file is being renamed. */
-  #naming: Promise<void> | undefined
+  #renaming: Promise<void> | undefined
 
   constructor(fileSystem: FileSystem, options: SanitizedOptions, metrics: RaftEngineMetrics) {
     this.#fileSystem = fileSystem
@@ -42,7 +42,7 @@ export class RecycledFiles {
   }
 
   /** Maximum number of append files plus spare files: 1.5 times the number that fills the purge threshold. */
-  get capacityCount(): number {
+  get capacity(): number {
     return capacityOf(this.#options.purgeThreshold, this.#options.targetFileSize)
   }
 
@@ -53,25 +53,25 @@ export class RecycledFiles {
    * @param activeCount number of append files in use
    */
   async retire(file: LogFile, activeCount: number): Promise<void> {
-    while (this.#naming !== undefined) await this.#naming
+    while (this.#renaming !== undefined) await this.#renaming
     if (file.header.version === 2 && file.header.alignmentBytes === 0) {
-      const isThere = this.#spare.at(-1)?.path === file.path
-      if (!isThere) this.#spare.push({ directory: file.directory, path: file.path, sizeBytes: file.endOffset })
-      const excessCount = Math.max(0, activeCount + this.#spare.length - this.capacityCount)
-      this.#leaving.push(...this.#spare.splice(0, excessCount))
-      await this.#removeLeaving()
+      const isPooled = this.#spare.at(-1)?.path === file.path
+      if (!isPooled) this.#spare.push({ directory: file.directory, path: file.path, sizeBytes: file.endOffset })
+      const excessCount = Math.max(0, activeCount + this.#spare.length - this.capacity)
+      this.#pendingRemoval.push(...this.#spare.splice(0, excessCount))
+      await this.#removePending()
     } else {
-      this.#leaving.push(...this.#spare.splice(0))
-      await this.#removeLeaving()
+      this.#pendingRemoval.push(...this.#spare.splice(0))
+      await this.#removePending()
       await removeDurably(this.#fileSystem, file)
     }
     this.#metrics.recycledCount(this.#spare.length)
   }
 
-  async #removeLeaving(): Promise<void> {
-    while (this.#leaving.length > 0) {
-      await removeDurably(this.#fileSystem, this.#leaving[0]!)
-      this.#leaving.shift()
+  async #removePending(): Promise<void> {
+    while (this.#pendingRemoval.length > 0) {
+      await removeDurably(this.#fileSystem, this.#pendingRemoval[0]!)
+      this.#pendingRemoval.shift()
     }
   }
 
@@ -79,13 +79,13 @@ export class RecycledFiles {
    * Runs a function that takes a spare file and durably renames it, blocking removals meanwhile. Otherwise a power
    * failure could leave the spare file under its old name with later files removed, which is a sequence gap.
    */
-  async whileNaming<T>(run: () => Promise<T>): Promise<T> {
-    const named = run()
-    this.#naming = named.then(nothing, nothing)
+  async whileRenaming<T>(run: () => Promise<T>): Promise<T> {
+    const renamed = run()
+    this.#renaming = renamed.then(noop, noop)
     try {
-      return await named
+      return await renamed
     } finally {
-      this.#naming = undefined
+      this.#renaming = undefined
     }
   }
 
@@ -96,7 +96,7 @@ export class RecycledFiles {
    */
   async take(seq: number, headerBytes: Uint8Array): Promise<SpareFile | undefined> {
     // An older file is awaiting removal. Renaming this one would leave a gap after it.
-    const spare = this.#leaving.length > 0 ? undefined : this.#spare.shift()
+    const spare = this.#pendingRemoval.length > 0 ? undefined : this.#spare.shift()
     if (spare === undefined) return undefined
     this.#metrics.recycledCount(this.#spare.length)
     const path = `${spare.directory}/${logFileName('append', seq)}`
@@ -123,10 +123,7 @@ export class RecycledFiles {
     const wantedCount = this.#options.prefillForRecycle
       ? Math.max(
           0,
-          Math.min(
-            capacityOf(this.#options.prefillLimit, this.#options.targetFileSize),
-            this.capacityCount - appendCount,
-          ),
+          Math.min(capacityOf(this.#options.prefillLimit, this.#options.targetFileSize), this.capacity - appendCount),
         )
       : 0
     let nextSeq = 1
@@ -137,17 +134,17 @@ export class RecycledFiles {
       nextSeq = Math.max(nextSeq, 1 + (reservedSeqOf(path) ?? 0))
     }
     while (this.#spare.length < wantedCount) {
-      const made = await this.#make(nextSeq++)
+      const created = await this.#createReserved(nextSeq++)
       // The disk is full. The log works with fewer spare files, only slower.
-      if (made === undefined) break
-      this.#spare.push(made)
+      if (created === undefined) break
+      this.#spare.push(created)
     }
     this.#metrics.recycledCount(this.#spare.length)
   }
 
   /** Renames the spare files to reserved files if `prefillForRecycle` is set. Otherwise removes them. */
   async close(): Promise<void> {
-    await this.#removeLeaving()
+    await this.#removePending()
     const spare = this.#spare
     this.#spare = []
     const takenSeqs = new Set(spare.map(({ path }) => reservedSeqOf(path)))
@@ -163,7 +160,7 @@ export class RecycledFiles {
     }
   }
 
-  async #make(seq: number): Promise<SpareFile | undefined> {
+  async #createReserved(seq: number): Promise<SpareFile | undefined> {
     const { directory, targetFileSize } = this.#options
     const path = `${directory}/${reservedFileName(seq)}`
     let file: File | undefined
@@ -184,7 +181,7 @@ export class RecycledFiles {
   }
 }
 
-function nothing(): void {}
+function noop(): void {}
 
 /** Durably removes a file if it exists. Can be retried after a failed sync. */
 export async function removeDurably(

@@ -1,15 +1,15 @@
 import { type LogIndex, RaftLogCorruptionError, type RegionId } from '@stratakv/core'
+import { decodeGroupPart, type GroupPart, isGroupMarker } from './atomic-group.ts'
 import type { ScannedBatch } from './batch-scan.ts'
-import type { BlockPlace } from './entry-rows.ts'
+import type { BlockLocation } from './entry-rows.ts'
 import { batchHeaderBytes } from './format/batch-header.ts'
 import type { BatchReader } from './format/batch-reader.ts'
 import type { LogItemVisitor } from './format/log-items.ts'
-import { type GroupPart, groupPartOf, isGroupMark } from './group-marks.ts'
 import type { LogFile } from './log-file.ts'
-import type { RegionLogs, ReplayedCommand } from './region-logs.ts'
+import type { MemTables, ReplayedCommand } from './memtables.ts'
 
 /** A batch and the file that it was read from. */
-interface PlacedBatch {
+interface LocatedBatch {
   readonly file: LogFile
   readonly batch: ScannedBatch
 }
@@ -20,14 +20,14 @@ interface PlacedBatch {
 export class Replay {
   readonly #reader: BatchReader
   /** Open atomic groups, by id. Groups that remain at the end were interrupted by a crash and are ignored. */
-  readonly #groups = new Map<number, PlacedBatch[]>()
-  readonly #marks = new MarkFinder()
-  readonly #regions: RegionLogs
+  readonly #groups = new Map<number, LocatedBatch[]>()
+  readonly #markerFinder = new GroupMarkerFinder()
+  readonly #regions: MemTables
   /** The memtables of the append queue. {@link Replay.finish} merges them over the rewrite queue. */
-  readonly #appended: RegionLogs
+  readonly #appended: MemTables
   readonly #items: ItemReplay
 
-  constructor(regions: RegionLogs, appended: RegionLogs, reader: BatchReader) {
+  constructor(regions: MemTables, appended: MemTables, reader: BatchReader) {
     this.#regions = regions
     this.#appended = appended
     this.#reader = reader
@@ -45,10 +45,10 @@ export class Replay {
    */
   batch(file: LogFile, batch: ScannedBatch): string | undefined {
     if (file.queue === 'append') return this.#apply({ file, batch }, this.#items)
-    this.#marks.reset()
-    const fault = this.#read({ file, batch }, this.#marks)
+    this.#markerFinder.reset()
+    const fault = this.#read({ file, batch }, this.#markerFinder)
     if (fault !== undefined) return fault
-    const { groupId, part } = this.#marks
+    const { groupId, part } = this.#markerFinder
     if (groupId === undefined) return this.#apply({ file, batch }, this.#items)
     if (part === undefined) return 'invalid atomic group marker: expected begin, middle or end'
     if (part === 'begin') this.#groups.set(groupId, [{ file, batch }])
@@ -72,21 +72,21 @@ export class Replay {
     for (const regionId of regionIds) this.#regions.get(regionId)?.pin(first.slot)
   }
 
-  #apply(placed: PlacedBatch, items: ItemReplay): string | undefined {
-    items.begin(placed)
-    const fault = this.#read(placed, items)
-    if (items.gap !== undefined) throw new RaftLogCorruptionError(placed.file.path, placed.batch.offset, items.gap)
+  #apply(located: LocatedBatch, items: ItemReplay): string | undefined {
+    items.begin(located)
+    const fault = this.#read(located, items)
+    if (items.gap !== undefined) throw new RaftLogCorruptionError(located.file.path, located.batch.offset, items.gap)
     return fault
   }
 
-  #read({ file, batch }: PlacedBatch, visitor: LogItemVisitor): string | undefined {
+  #read({ file, batch }: LocatedBatch, visitor: LogItemVisitor): string | undefined {
     const { footer, header } = batch
     return this.#reader.readItems(footer, file.signature, header.maxEntriesBytes, visitor)?.detail
   }
 }
 
 /** Finds the marker of an atomic group and ignores everything else. */
-class MarkFinder implements LogItemVisitor {
+class GroupMarkerFinder implements LogItemVisitor {
   groupId: number | undefined
   part: GroupPart | undefined
 
@@ -96,9 +96,9 @@ class MarkFinder implements LogItemVisitor {
   }
 
   put(regionId: RegionId, key: Uint8Array, value: Uint8Array): void {
-    if (!isGroupMark(key)) return
+    if (!isGroupMarker(key)) return
     this.groupId = regionId
-    this.part = groupPartOf(value)
+    this.part = decodeGroupPart(value)
   }
 
   entries(): void {}
@@ -112,17 +112,17 @@ class ItemReplay implements LogItemVisitor {
   gap: string | undefined
   /** If set, collects the regions that the batch touches. */
   regionIds: Set<RegionId> | undefined
-  readonly #regions: RegionLogs
-  readonly #appended: RegionLogs
+  readonly #regions: MemTables
+  readonly #appended: MemTables
   #file!: LogFile
-  #block!: BlockPlace
+  #block!: BlockLocation
 
-  constructor(regions: RegionLogs, appended: RegionLogs) {
+  constructor(regions: MemTables, appended: MemTables) {
     this.#regions = regions
     this.#appended = appended
   }
 
-  begin({ file, batch: { offset, header } }: PlacedBatch): void {
+  begin({ file, batch: { offset, header } }: LocatedBatch): void {
     this.gap = undefined
     this.#file = file
     this.#block = {
@@ -141,7 +141,7 @@ class ItemReplay implements LogItemVisitor {
       return
     }
     // An append replaces all later entries, in the rewrite queue too. The commands that follow depend on what is left.
-    this.#regions.get(regionId)?.cutFrom(firstIndex)
+    this.#regions.get(regionId)?.truncateFrom(firstIndex)
     const gap = this.#appended.replayAppended(regionId, this.#block, run)
     if (gap === undefined) return
     this.gap ??= `region ${regionId} has entry ${gap.firstIndex} here, but entry ${gap.expectedIndex} is missing`
@@ -156,7 +156,7 @@ class ItemReplay implements LogItemVisitor {
   }
 
   put(regionId: RegionId, key: Uint8Array, value: Uint8Array): void {
-    if (isGroupMark(key)) return
+    if (isGroupMarker(key)) return
     this.regionIds?.add(regionId)
     const { queue, slot } = this.#file
     if (queue === 'rewrite') this.#regions.replayRewrittenValue(regionId, key, value, slot)
@@ -169,7 +169,7 @@ class ItemReplay implements LogItemVisitor {
 
   #command(regionId: RegionId, command: ReplayedCommand): void {
     if (this.#file.queue === 'rewrite') {
-      this.#regions.replayMark(regionId, command)
+      this.#regions.replayTombstone(regionId, command)
       return
     }
     this.#appended.replayCommand(regionId, command)

@@ -1,15 +1,15 @@
 import { type Clock, KiB } from '@stratakv/core'
+import { type GroupPart, groupMarker } from './atomic-group.ts'
 import type { BlockReader } from './block-reader.ts'
-import type { BlockPlace } from './entry-rows.ts'
+import type { BlockLocation } from './entry-rows.ts'
 import { batchHeaderBytes } from './format/batch-header.ts'
 import type { LogBatchWriter, SealedBatch } from './format/batch-writer.ts'
 import type { LogQueue } from './format/file-name.ts'
-import { type GroupPart, groupMark } from './group-marks.ts'
 import type { FileTable, LogFile } from './log-file.ts'
-import type { LogPipe } from './log-pipe.ts'
+import type { CopiedFrom, EntryRun, MemTable, StoredValue } from './memtable.ts'
+import type { MemTables, RewriteTombstones } from './memtables.ts'
 import type { RaftEngineMetrics } from './metrics.ts'
-import type { CopiedFrom, EntryRun, RegionLog, StoredValue } from './region-log.ts'
-import type { RegionLogs, RewriteMarks } from './region-logs.ts'
+import type { PipeLog } from './pipe-log.ts'
 
 /** Maximum entry bytes in a rewrite batch, as in the Rust engine. */
 const maxCopyBytes = KiB(128)
@@ -18,15 +18,15 @@ const maxCopyRegions = 4096
 /** The queue is synced after this many rewritten bytes, to bound the cost of each sync. */
 const copySyncBytes = KiB(512)
 /** Maximum number of tombstones in one batch. */
-const maxMarks = 4096
+const maxTombstones = 4096
 
 export interface RewriterDeps {
   readonly clock: Clock
   readonly files: FileTable
-  readonly regions: RegionLogs
+  readonly regions: MemTables
   readonly blocks: BlockReader
   /** The rewrite queue. The writer is used for nothing else. */
-  readonly pipe: LogPipe
+  readonly pipe: PipeLog
   readonly writer: LogBatchWriter
   readonly metrics: RaftEngineMetrics
   /**
@@ -38,7 +38,7 @@ export interface RewriterDeps {
 
 /** The data to rewrite for a region, with its entry locations at planning time. */
 interface CopyPlan {
-  readonly region: RegionLog
+  readonly region: MemTable
   /** The queue that the entries are copied from. */
   readonly queue: LogQueue
   readonly firstIndex: number
@@ -55,10 +55,10 @@ interface PlannedRow extends CopiedFrom {
 
 /** Rewritten data that is on disk but not yet applied to the memtable. */
 interface WrittenPart {
-  readonly region: RegionLog
+  readonly region: MemTable
   readonly wasRewritten: boolean
   readonly file: LogFile
-  readonly block: BlockPlace
+  readonly block: BlockLocation
   readonly run: EntryRun
   readonly from: readonly CopiedFrom[]
   readonly values: readonly StoredValue[]
@@ -81,7 +81,7 @@ export class Rewriter {
    * Durably writes tombstones to the rewrite queue. They preserve the deletions recorded in append files that are about
    * to be purged.
    */
-  async writeMarks({ cleaned, compacted, deleted }: RewriteMarks): Promise<void> {
+  async writeTombstones({ cleaned, compacted, deleted }: RewriteTombstones): Promise<void> {
     const adds: ((writer: LogBatchWriter) => void)[] = [
       ...cleaned.map((regionId) => (writer: LogBatchWriter) => writer.addClean(regionId)),
       ...compacted.map(
@@ -97,24 +97,24 @@ export class Rewriter {
     ]
     if (adds.length === 0) return
     await this.#deps.syncAppended()
-    for (let at = 0; at < adds.length; at += maxMarks) {
+    for (let at = 0; at < adds.length; at += maxTombstones) {
       await this.#writeBatch((writer) => {
-        for (const add of adds.slice(at, at + maxMarks)) add(writer)
+        for (const add of adds.slice(at, at + maxTombstones)) add(writer)
       })
     }
     await this.sync()
   }
 
   /** Rewrites the regions' live data in append files up to `lastSeq`. Small copies share a batch. */
-  async copyAppended(regions: Iterable<RegionLog>, lastSeq: number): Promise<void> {
+  async rewriteAppendQueue(regions: Iterable<MemTable>, lastSeq: number): Promise<void> {
     const pending = new PendingCopies()
     for (const region of regions) {
       const plan = this.#plan(region, 'append', lastSeq)
       // From now on the rewrite queue may hold data of this region, even if the region changes before the copy
       // completes.
       region.mayHaveRewrites = true
-      for (const part of partsOf(plan)) {
-        if (!pending.hasRoomFor(part)) await this.#copy(pending.take())
+      for (const part of splitPlan(plan)) {
+        if (!pending.canFit(part)) await this.#copy(pending.take())
         pending.add(part)
       }
     }
@@ -125,7 +125,7 @@ export class Rewriter {
    * Rewrites the regions' live data in rewrite files up to `lastSeq`. Each region is written either in one batch or as
    * an atomic group.
    */
-  async copyRewritten(regions: Iterable<RegionLog>, lastSeq: number): Promise<void> {
+  async rewriteRewriteQueue(regions: Iterable<MemTable>, lastSeq: number): Promise<void> {
     const pending = new PendingCopies()
     for (const region of regions) {
       const plan = this.#plan(region, 'rewrite', lastSeq)
@@ -136,13 +136,13 @@ export class Rewriter {
       }
       // Version 1 has no atomic groups. A partial copy after a crash would look like a log with a gap, so use a single
       // batch.
-      const parts = this.#deps.pipe.active.header.version === 1 ? [plan] : partsOf(plan)
+      const parts = this.#deps.pipe.active.header.version === 1 ? [plan] : splitPlan(plan)
       if (parts.length > 1) {
         await this.#copy(pending.take())
         await this.#copyGroup(region, parts)
         continue
       }
-      if (!pending.hasRoomFor(plan)) await this.#copy(pending.take())
+      if (!pending.canFit(plan)) await this.#copy(pending.take())
       pending.add(plan)
     }
     await this.#copy(pending.take())
@@ -162,12 +162,12 @@ export class Rewriter {
    * Writes several batches as an atomic group. The memtable is updated only after all are written, because recovery
    * ignores an incomplete group.
    */
-  async #copyGroup(region: RegionLog, parts: readonly CopyPlan[]): Promise<void> {
+  async #copyGroup(region: MemTable, parts: readonly CopyPlan[]): Promise<void> {
     const groupId = this.#nextGroupId++
     const written: WrittenPart[] = []
     for (const [at, part] of parts.entries()) {
-      const place = at === 0 ? 'begin' : at === parts.length - 1 ? 'end' : 'middle'
-      written.push(...(await this.#writeParts([part], { groupId, place })))
+      const position = at === 0 ? 'begin' : at === parts.length - 1 ? 'end' : 'middle'
+      written.push(...(await this.#writeParts([part], { groupId, position })))
     }
     region.unpin()
     for (const part of written) this.#apply(part)
@@ -180,7 +180,7 @@ export class Rewriter {
     this.#sinceSyncBytes = 0
   }
 
-  #plan(region: RegionLog, queue: LogQueue, lastSeq: number): CopyPlan {
+  #plan(region: MemTable, queue: LogQueue, lastSeq: number): CopyPlan {
     const { files } = this.#deps
     const isOld = (slot: number): boolean => files.at(slot).queue === queue && files.at(slot).seq <= lastSeq
     const begin = queue === 'append' ? region.rewriteCount : 0
@@ -202,7 +202,7 @@ export class Rewriter {
 
   async #writeParts(
     plans: readonly CopyPlan[],
-    group: { readonly groupId: number; readonly place: GroupPart } | undefined,
+    group: { readonly groupId: number; readonly position: GroupPart } | undefined,
   ): Promise<WrittenPart[]> {
     const { clock, files, metrics } = this.#deps
     const started = clock.now()
@@ -214,7 +214,7 @@ export class Rewriter {
       for (const { rows } of plans) payloads.push(await this.#read(rows))
       const { sealed, file, offset } = await this.#writeBatch((writer) => {
         if (group !== undefined) {
-          const { key, value } = groupMark(group.place)
+          const { key, value } = groupMarker(group.position)
           writer.addPut(group.groupId, key, value)
         }
         for (const [at, { region, firstIndex, values }] of plans.entries()) {
@@ -294,7 +294,7 @@ class PendingCopies {
   #plans: CopyPlan[] = []
   #bytes = 0
 
-  hasRoomFor(plan: CopyPlan): boolean {
+  canFit(plan: CopyPlan): boolean {
     return (
       this.#plans.length === 0 || (this.#bytes + sizeOf(plan) <= maxCopyBytes && this.#plans.length < maxCopyRegions)
     )
@@ -320,11 +320,11 @@ function sizeOf({ rows, values }: CopyPlan): number {
 }
 
 /** Splits a plan into batches. The values go into the first one, which may have no entries. */
-function partsOf(plan: CopyPlan): CopyPlan[] {
+function splitPlan(plan: CopyPlan): CopyPlan[] {
   const parts: CopyPlan[] = []
   let begin = 0
   let bytes = 0
-  const cut = (end: number): void => {
+  const endPart = (end: number): void => {
     if (end === begin && !(parts.length === 0 && plan.values.length > 0)) return
     parts.push({
       region: plan.region,
@@ -337,9 +337,9 @@ function partsOf(plan: CopyPlan): CopyPlan[] {
     bytes = 0
   }
   for (const [at, row] of plan.rows.entries()) {
-    if (bytes > 0 && bytes + row.entryBytes > maxCopyBytes) cut(at)
+    if (bytes > 0 && bytes + row.entryBytes > maxCopyBytes) endPart(at)
     bytes += row.entryBytes
   }
-  cut(plan.rows.length)
+  endPart(plan.rows.length)
   return parts
 }

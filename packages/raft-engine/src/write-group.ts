@@ -1,10 +1,10 @@
 import { type Clock, type Instant, KiB, type RaftLogChange } from '@stratakv/core'
 import { batchHeaderBytes } from './format/batch-header.ts'
 import type { LogBatchWriter, SealedBatch } from './format/batch-writer.ts'
-import { LogEnds, type LogRange } from './log-ends.ts'
 import type { LogFile } from './log-file.ts'
+import type { MemTables } from './memtables.ts'
 import type { RaftEngineMetrics } from './metrics.ts'
-import type { RegionLogs } from './region-logs.ts'
+import { type LogRange, PendingLogRanges } from './pending-log-ranges.ts'
 
 /**
  * Writes of a group are merged into one batch until it has this many bytes of entries. Larger batches have less overhead and
@@ -31,7 +31,7 @@ interface Batch {
 
 export interface WriteGroupDeps {
   readonly clock: Clock
-  readonly regions: RegionLogs
+  readonly regions: MemTables
   /** No other group may use the writer until this group is dropped. */
   readonly writer: LogBatchWriter
   readonly metrics: RaftEngineMetrics
@@ -42,7 +42,7 @@ export interface WriteGroupDeps {
 /** A group commit: writes that are assembled, written to disk, applied to the memtables and acknowledged together. */
 export class WriteGroup {
   readonly #deps: WriteGroupDeps
-  readonly #ends: LogEnds
+  readonly #ranges: PendingLogRanges
   readonly #writes: Write[] = []
   readonly #batches: Batch[] = []
   /** Writes in the batch that is being assembled. */
@@ -54,7 +54,7 @@ export class WriteGroup {
 
   constructor(deps: WriteGroupDeps) {
     this.#deps = deps
-    this.#ends = new LogEnds(deps.range)
+    this.#ranges = new PendingLogRanges(deps.range)
   }
 
   get writes(): readonly Write[] {
@@ -72,7 +72,7 @@ export class WriteGroup {
 
   /** The range of a region's entries after this group. */
   range(regionId: number): LogRange | undefined {
-    return this.#ends.range(regionId)
+    return this.#ranges.range(regionId)
   }
 
   /**
@@ -80,7 +80,7 @@ export class WriteGroup {
    * RaftLogCompactedError
    */
   reserve({ changes }: Write): void {
-    this.#ends.advance(changes)
+    this.#ranges.advance(changes)
   }
 
   /** Assembles a reserved write. After an error the group is unusable. @throws RaftLogBatchTooLargeError */

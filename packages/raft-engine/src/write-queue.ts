@@ -7,33 +7,33 @@ import {
   type RaftLogChange,
   type RegionId,
 } from '@stratakv/core'
+import { checkNotReserved } from './atomic-group.ts'
 import type { LogBatchWriter } from './format/batch-writer.ts'
-import { checkNotReserved } from './group-marks.ts'
-import { GroupOverlap } from './group-overlap.ts'
 import type { RaftEngineListener } from './listener.ts'
-import type { LogRange } from './log-ends.ts'
-import type { LogPipe } from './log-pipe.ts'
+import type { MemTables } from './memtables.ts'
 import type { RaftEngineMetrics } from './metrics.ts'
+import type { LogRange } from './pending-log-ranges.ts'
+import type { PipeLog } from './pipe-log.ts'
+import { PipelinePolicy } from './pipeline-policy.ts'
 import type { Poison } from './poison.ts'
-import type { RegionLogs } from './region-logs.ts'
 import { type Write, WriteGroup } from './write-group.ts'
 
 /** A group accepts no more writes once it reaches this size, which bounds the wait of later writes. */
 const maxGroupBytes = MiB(4)
 
 /** Limit for the payload of one write: half of what a batch can hold. It keeps every offset in a file within 32 bits. */
-export const maxWriteBytes = GiB(1)
+const maxWriteBytes = GiB(1)
 
 /**
  * Number of microtask ticks that a new group waits for more writes. Callers that were acknowledged together write again
  * within a few ticks of each other, and should share a group again.
  */
-const gatherTurns = 4
+const gatherTicks = 4
 
 export interface WriteQueueDeps {
   readonly clock: Clock
-  readonly pipe: LogPipe
-  readonly regions: RegionLogs
+  readonly pipe: PipeLog
+  readonly regions: MemTables
   /** Called twice: one writer for the group that is being written, one for the next. */
   readonly newWriter: () => LogBatchWriter
   readonly metrics: RaftEngineMetrics
@@ -43,10 +43,10 @@ export interface WriteQueueDeps {
    * True if a new file may find space (in the spill directory or a recycled file) although the active file's disk is
    * full.
    */
-  readonly hasOtherRoom: () => boolean
+  readonly hasFallbackSpace: () => boolean
 }
 
-interface Draft {
+interface PendingGroup {
   readonly group: WriteGroup
   readonly writer: LogBatchWriter
   assemblyMs: number
@@ -60,14 +60,14 @@ interface Draft {
 export class WriteQueue {
   readonly #deps: WriteQueueDeps
   readonly #freeWriters: LogBatchWriter[]
-  readonly #overlap = new GroupOverlap()
+  readonly #pipeline = new PipelinePolicy()
   #waiting: Write[] = []
   #waitingBytes = 0
   /** Number of writes at the front of `#waiting` that must be retried individually, because their group failed. */
-  #singles = 0
-  #flight: Draft | undefined
+  #unbatchedCount = 0
+  #inFlight: PendingGroup | undefined
   /** The group after the one in flight. */
-  #next: Draft | undefined
+  #next: PendingGroup | undefined
   #running: Promise<void> | undefined
   #isGathering = false
 
@@ -84,11 +84,11 @@ export class WriteQueue {
       if (payloadBytes > maxWriteBytes) throw new RaftLogBatchTooLargeError(payloadBytes, maxWriteBytes)
       for (const change of changes) if (change.type === 'put') checkNotReserved(change.key)
       const calledAt = this.#deps.clock.now()
-      const effective = changes.some(doesSomething) ? changes : []
+      const effective = changes.some(hasEffect) ? changes : []
       this.#waiting.push({ changes: effective, sync, payloadBytes, calledAt, resolve, reject })
       this.#waitingBytes += payloadBytes
       if (this.#running === undefined) this.#running = this.#run()
-      else if (this.#flight !== undefined && !this.#isGathering) void this.#assembleAhead()
+      else if (this.#inFlight !== undefined && !this.#isGathering) void this.#assembleAhead()
     })
   }
 
@@ -98,24 +98,24 @@ export class WriteQueue {
   }
 
   async #run(): Promise<void> {
-    await gathered()
+    await waitForMoreWrites()
     /** A group that is written but not yet acknowledged. If the next group is ready, it is submitted first. */
-    let written: Draft | undefined
+    let written: PendingGroup | undefined
     while (written !== undefined || this.#next !== undefined || this.#waiting.length > 0) {
-      if (written !== undefined && !this.#goesAtOnce(written.group)) {
-        this.#answer(written)
+      if (written !== undefined && !this.#shouldWriteNextNow(written.group)) {
+        this.#acknowledge(written)
         written = undefined
         // The callers that were just acknowledged may write again. If other writes are queued, they should all share a
         // group. Otherwise the next write starts a new run, which gathers them.
         if (this.#next === undefined && this.#waiting.length === 0) break
-        await gathered()
+        await waitForMoreWrites()
       }
-      const draft = this.#takeNext()
-      if (draft === undefined) continue
-      const writing = this.#write(draft)
-      if (written !== undefined) this.#answer(written)
+      const pending = this.#takeNext()
+      if (pending === undefined) continue
+      const writing = this.#write(pending)
+      if (written !== undefined) this.#acknowledge(written)
       if (this.#waiting.length > 0 && !this.#isGathering) void this.#assembleAhead()
-      written = (await writing) ? draft : undefined
+      written = (await writing) ? pending : undefined
     }
     this.#running = undefined
     // A write may have arrived after the last check.
@@ -125,31 +125,31 @@ export class WriteQueue {
   /**
    * True if the next group should be written immediately. Otherwise the callers being acknowledged may still join it.
    */
-  #goesAtOnce(written: WriteGroup): boolean {
+  #shouldWriteNextNow(written: WriteGroup): boolean {
     if (this.#next === undefined) return false
     const nextBytes = this.#next.group.payloadBytes
     const allBytes = nextBytes + written.payloadBytes
-    return nextBytes * 4 >= allBytes && this.#overlap.pays(allBytes)
+    return nextBytes * 4 >= allBytes && this.#pipeline.shouldPipeline(allBytes)
   }
 
   /** The next group, ready to be written. Undefined when no waiting write was accepted. */
-  #takeNext(): Draft | undefined {
+  #takeNext(): PendingGroup | undefined {
     const bytes = (this.#next?.group.payloadBytes ?? 0) + this.#waitingBytes
-    this.#assemble(this.#overlap.pays(bytes) ? bytes / 2 : maxGroupBytes)
-    const draft = this.#next
-    if (draft === undefined) return undefined
+    this.#assemble(this.#pipeline.shouldPipeline(bytes) ? bytes / 2 : maxGroupBytes)
+    const pending = this.#next
+    if (pending === undefined) return undefined
     this.#next = undefined
-    this.#overlap.assembled(draft.assemblyMs, draft.group.payloadBytes)
-    this.#deps.metrics.groupStarted(this.#deps.clock.now() - draft.group.writes[0]!.calledAt)
-    return draft
+    this.#pipeline.recordAssembly(pending.assemblyMs, pending.group.payloadBytes)
+    this.#deps.metrics.groupStarted(this.#deps.clock.now() - pending.group.writes[0]!.calledAt)
+    return pending
   }
 
   async #assembleAhead(): Promise<void> {
     this.#isGathering = true
-    await gathered()
+    await waitForMoreWrites()
     this.#isGathering = false
     // After a failure, writes are retried sequentially, one per group.
-    if (this.#flight === undefined || this.#singles > 0) return
+    if (this.#inFlight === undefined || this.#unbatchedCount > 0) return
     this.#assemble(maxGroupBytes)
   }
 
@@ -160,12 +160,12 @@ export class WriteQueue {
   #assemble(maxBytes: number): void {
     const { clock, poison } = this.#deps
     const started = clock.now()
-    const isAhead = this.#flight !== undefined
+    const isAhead = this.#inFlight !== undefined
     let taken = 0
-    const maxCount = this.#singles > 0 ? 1 : this.#waiting.length
+    const maxCount = this.#unbatchedCount > 0 ? 1 : this.#waiting.length
     while (taken < maxCount && (this.#next?.group.payloadBytes ?? 0) < maxBytes) {
       const write = this.#waiting[taken]!
-      this.#next ??= this.#newDraft()
+      this.#next ??= this.#createGroup()
       try {
         poison.check()
         this.#next.group.reserve(write)
@@ -181,59 +181,59 @@ export class WriteQueue {
         this.#next.group.add(write)
       } catch (error) {
         this.#dropWaiting(taken)
-        this.#takeBack(this.#next, error)
+        this.#requeue(this.#next, error)
         this.#next = undefined
         return
       }
     }
     this.#dropWaiting(taken)
-    const draft = this.#next
-    if (draft === undefined) return
-    if (draft.group.writes.length === 0) {
-      this.#free(draft)
+    const pending = this.#next
+    if (pending === undefined) return
+    if (pending.group.writes.length === 0) {
+      this.#free(pending)
       this.#next = undefined
       return
     }
-    const { group } = draft
-    const aheadBytes = this.#flight?.group.payloadBytes
-    if (aheadBytes === undefined || this.#overlap.pays(aheadBytes + group.payloadBytes)) group.seal()
-    draft.assemblyMs += clock.now() - started
+    const { group } = pending
+    const aheadBytes = this.#inFlight?.group.payloadBytes
+    if (aheadBytes === undefined || this.#pipeline.shouldPipeline(aheadBytes + group.payloadBytes)) group.seal()
+    pending.assemblyMs += clock.now() - started
   }
 
   #dropWaiting(count: number): void {
     if (count === 0) return
     for (const { payloadBytes } of this.#waiting.splice(0, count)) this.#waitingBytes -= payloadBytes
-    this.#singles = Math.max(0, this.#singles - count)
+    this.#unbatchedCount = Math.max(0, this.#unbatchedCount - count)
   }
 
   /**
    * Writes a group to disk and applies it to the memtables. On failure its writes are requeued or rejected. Returns
    * whether it succeeded.
    */
-  async #write(draft: Draft): Promise<boolean> {
+  async #write(pending: PendingGroup): Promise<boolean> {
     const { clock, metrics } = this.#deps
     const started = clock.now()
-    this.#flight = draft
+    this.#inFlight = pending
     let failure: { readonly error: unknown } | undefined
     try {
-      await this.#writeOut(draft.group)
-      this.#apply(draft.group)
+      await this.#writeOut(pending.group)
+      this.#apply(pending.group)
     } catch (error) {
       failure = { error }
     }
-    this.#flight = undefined
+    this.#inFlight = undefined
     metrics.groupWritten(clock.now() - started)
     if (failure === undefined) return true
     // The next group was checked as if this one had succeeded, so it must be assembled again.
     const next = this.#next
     this.#next = undefined
-    if (next !== undefined) this.#takeBack(next, undefined)
-    this.#takeBack(draft, failure.error)
+    if (next !== undefined) this.#requeue(next, undefined)
+    this.#requeue(pending, failure.error)
     return false
   }
 
   async #writeOut(group: WriteGroup): Promise<void> {
-    const { pipe, clock, poison, hasOtherRoom } = this.#deps
+    const { pipe, clock, poison, hasFallbackSpace } = this.#deps
     if (group.isEmpty) {
       if (group.wantsSync) await pipe.sync()
       return
@@ -242,9 +242,9 @@ export class WriteQueue {
     const started = clock.now()
     try {
       await this.#append(group)
-      this.#overlap.written(clock.now() - started)
+      this.#pipeline.recordWrite(clock.now() - started)
     } catch (error) {
-      if (!(error instanceof NoSpaceError) || poison.isSet || !hasOtherRoom()) throw error
+      if (!(error instanceof NoSpaceError) || poison.isSet || !hasFallbackSpace()) throw error
       await pipe.rotate()
       await this.#append(group)
     }
@@ -270,49 +270,49 @@ export class WriteQueue {
     for (const listener of listeners) listener.onApplied?.(pipe.queue, file.seq)
   }
 
-  #answer(draft: Draft): void {
-    draft.group.resolve()
-    this.#free(draft)
+  #acknowledge(pending: PendingGroup): void {
+    pending.group.resolve()
+    this.#free(pending)
   }
 
   /**
    * Puts a group's writes back at the front of the queue. After an error they are retried individually, because one of
    * them may be the cause, for example by being too large for the disk. A write that failed on its own is rejected.
    */
-  #takeBack(draft: Draft, error: unknown): void {
-    const { writes } = draft.group
-    this.#free(draft)
+  #requeue(pending: PendingGroup, error: unknown): void {
+    const { writes } = pending.group
+    this.#free(pending)
     if (error !== undefined && (writes.length === 1 || this.#deps.poison.isSet)) {
       for (const write of writes) write.reject(error)
       return
     }
     this.#waiting = [...writes, ...this.#waiting]
     for (const { payloadBytes } of writes) this.#waitingBytes += payloadBytes
-    if (error !== undefined) this.#singles = writes.length
+    if (error !== undefined) this.#unbatchedCount = writes.length
   }
 
-  #newDraft(): Draft {
+  #createGroup(): PendingGroup {
     const { clock, regions, metrics } = this.#deps
     const writer = this.#freeWriters.pop()!
     const range = (regionId: RegionId): LogRange | undefined => {
-      const ahead = this.#flight?.group
+      const ahead = this.#inFlight?.group
       return ahead === undefined || ahead === group ? regions.range(regionId) : ahead.range(regionId)
     }
     const group = new WriteGroup({ clock, regions, writer, metrics, range })
     return { group, writer, assemblyMs: 0 }
   }
 
-  #free({ writer }: Draft): void {
+  #free({ writer }: PendingGroup): void {
     writer.reset()
     this.#freeWriters.push(writer)
   }
 }
 
-async function gathered(): Promise<void> {
-  for (let turn = 0; turn < gatherTurns; turn++) await undefined
+async function waitForMoreWrites(): Promise<void> {
+  for (let tick = 0; tick < gatherTicks; tick++) await undefined
 }
 
-function doesSomething(change: RaftLogChange): boolean {
+function hasEffect(change: RaftLogChange): boolean {
   return change.type !== 'append' || change.entries.length > 0
 }
 

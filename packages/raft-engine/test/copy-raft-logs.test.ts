@@ -11,7 +11,7 @@ import {
   seededRandom,
   systemClock,
 } from '@stratakv/core'
-import { describeRaftLog, NaiveRaftLog, RaftLogDice } from '@stratakv/core/compliance'
+import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/core/compliance'
 import { openLevelEngine } from '@stratakv/level-engine'
 import { createMemoryDisk, createMemoryEngine, createMemoryRaftLog, type MemoryDisk } from '@stratakv/memory'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
@@ -53,13 +53,13 @@ async function withDirectory(body: (directory: string) => Promise<void>): Promis
 
 /** Makes random writes to `engine` and returns a description of its contents. */
 async function fill(engine: RaftLogEngine, seed: number, steps = 120): Promise<string[]> {
-  const dice = new RaftLogDice(seed, 12)
-  const twin = new NaiveRaftLog()
+  const generator = new RaftLogGenerator(seed, 12)
+  const model = new ReferenceRaftLog()
   for (let step = 0; step < steps; step++) {
-    const changes = dice.changes(twin)
-    if (twin.write(changes)) await engine.write(changes, unsynced)
+    const changes = generator.changes(model)
+    if (model.write(changes)) await engine.write(changes, unsynced)
   }
-  return twin.describe()
+  return model.describe()
 }
 
 async function caught(call: () => unknown): Promise<unknown> {
@@ -187,14 +187,14 @@ describe('copyRaftLogs', () => {
   it('propagates read errors from the source', async () => {
     const source = createMemoryRaftLog()
     await fill(source, 1)
-    const damaged: RaftLogEngine = {
+    const corrupt: RaftLogEngine = {
       ...delegate(source),
       entries: async () => {
         throw new RaftLogCorruptionError('/log/1', 17, 'checksum')
       },
     }
     const target = createMemoryRaftLog()
-    expect(await caught(() => copyRaftLogs(damaged, target))).toBeInstanceOf(RaftLogCorruptionError)
+    expect(await caught(() => copyRaftLogs(corrupt, target))).toBeInstanceOf(RaftLogCorruptionError)
     expect(await isUnfinishedCopy(target)).toBe(true)
   })
 })
@@ -213,8 +213,8 @@ describe('an interrupted copy', () => {
       stop()
       await target.close()
       let completeCount = 0
-      for (const [turn, clone] of clones.entries()) {
-        const where = `seed ${seed}, cut ${turn}`
+      for (const [round, clone] of clones.entries()) {
+        const where = `seed ${seed}, cut ${round}`
         const after = await onDisk(clone)
         const isUnfinished = await isUnfinishedCopy(after)
         const found = await describeRaftLog(after)

@@ -1,4 +1,4 @@
-import { below, FileLockedError, KiB, RaftLogCorruptionError, type Random } from '@stratakv/core'
+import { FileLockedError, KiB, RaftLogCorruptionError, type Random, randomBelow } from '@stratakv/core'
 import { describeRaftLog } from '@stratakv/core/compliance'
 import type { MemoryDisk } from '@stratakv/memory'
 import { forSeeds } from '@stratakv/testkit'
@@ -76,7 +76,7 @@ describe('a corrupt log', () => {
   it('with a bit flip in the last file fails to open, recovers a prefix, or fails on read', async () => {
     await forSeeds(60, async (seed, random) => {
       const disk = newDisk(seed)
-      const states = await writeLog(disk, { formatVersion: below(random, 2) === 0 ? 1 : 2 })
+      const states = await writeLog(disk, { formatVersion: randomBelow(random, 2) === 0 ? 1 : 2 })
       const last = (await appendSeqs(disk)).at(-1)!
       await edit(disk, fileName(last), (bytes) => flipped(bytes, random))
       for (const mode of modes) {
@@ -91,7 +91,7 @@ describe('a corrupt log', () => {
     await forSeeds(60, async (seed, random) => {
       const disk = newDisk(seed)
       const states = await writeLog(disk)
-      await edit(disk, fileName(1 + below(random, 2)), (bytes) => flipped(bytes, random))
+      await edit(disk, fileName(1 + randomBelow(random, 2)), (bytes) => flipped(bytes, random))
       for (const mode of modes.slice(0, 2)) {
         // Recovery verifies only the items, so a flip in an entry is detected on read.
         expect(['error', states.at(-1)]).toContain(await outcome(disk.clonePowerCut(), mode))
@@ -106,7 +106,7 @@ describe('a corrupt log', () => {
       const last = (await appendSeqs(disk)).at(-1)!
       let cutAt = 0
       await edit(disk, fileName(last), (bytes) => {
-        cutAt = below(random, bytes.length)
+        cutAt = randomBelow(random, bytes.length)
         return bytes.slice(0, cutAt)
       })
       expect(states).toContain(await outcome(disk.clonePowerCut(), 'tolerate-tail-corruption'))
@@ -148,7 +148,7 @@ describe('a corrupt log', () => {
     await writeLog(disk)
     await disk.createDirectory('/spill')
     await disk.link(fileName(2), '/spill/0000000000000002.raftlog')
-    await expect(open(disk, { spillDirectory: '/spill' })).rejects.toThrow(/there twice/)
+    await expect(open(disk, { spillDirectory: '/spill' })).rejects.toThrow(/duplicate log file/)
   })
 
   it('with a single unrecognized file is rejected and left unchanged, because it may be encrypted', async () => {
@@ -182,12 +182,12 @@ describe('a corrupt log', () => {
     // The first batch's entries follow the file header (69 bytes) and the batch header (16 bytes).
     await edit(disk, fileName(1), (bytes) => bytes.with(69 + 16 + 20, bytes[69 + 16 + 20]! ^ 1))
     const engine = await open(disk)
-    const refused = await Promise.resolve(engine.entry(1, 1)).then(
+    const rejected = await Promise.resolve(engine.entry(1, 1)).then(
       () => undefined,
       (error: unknown) => error,
     )
-    expect(refused).toBeInstanceOf(RaftLogCorruptionError)
-    expect((refused as RaftLogCorruptionError).path).toBe(fileName(1))
+    expect(rejected).toBeInstanceOf(RaftLogCorruptionError)
+    expect((rejected as RaftLogCorruptionError).path).toBe(fileName(1))
     expect(await engine.entry(2, 1)).toBeInstanceOf(Uint8Array)
     await engine.close()
   })
@@ -216,7 +216,7 @@ describe('a corrupt log', () => {
 
 function flipped(bytes: Uint8Array, random: Random): Uint8Array {
   const copy = bytes.slice()
-  const bit = below(random, copy.length * 8)
+  const bit = randomBelow(random, copy.length * 8)
   copy[bit >> 3]! ^= 1 << (bit & 7)
   return copy
 }

@@ -1,4 +1,4 @@
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { EntryRows } from '../src/entry-rows.ts'
@@ -19,41 +19,41 @@ describe('EntryRows', () => {
   it('behaves like an array with push and truncation at both ends', async () => {
     await forSeeds(50, (_seed, random) => {
       let rows = new EntryRows()
-      let twin: Row[] = []
+      let model: Row[] = []
       const any = (): Row => [
-        below(random, 100),
-        below(random, 2 ** 32),
-        below(random, 2 ** 32),
-        below(random, 2) === 0,
-        below(random, 2 ** 31),
-        below(random, 2 ** 31),
+        randomBelow(random, 100),
+        randomBelow(random, 2 ** 32),
+        randomBelow(random, 2 ** 32),
+        randomBelow(random, 2) === 0,
+        randomBelow(random, 2 ** 31),
+        randomBelow(random, 2 ** 31),
       ]
       const push = (to: EntryRows, [slot, offset, storedBytes, isCompressed, begin, length]: Row) =>
         to.pushRun({ slot, offset, storedBytes, isCompressed }, begin, [begin + length], 1)
       for (let step = 0; step < 300; step++) {
-        const die = below(random, 12)
+        const die = randomBelow(random, 12)
         if (die < 8) {
-          for (let count = 1 + below(random, 6); count > 0; count--) {
+          for (let count = 1 + randomBelow(random, 6); count > 0; count--) {
             const row = any()
             push(rows, row)
-            twin.push(row)
+            model.push(row)
           }
         } else if (die < 9) {
-          const at = below(random, twin.length + 1)
+          const at = randomBelow(random, model.length + 1)
           rows.truncate(at)
-          twin = twin.slice(0, at)
+          model = model.slice(0, at)
         } else if (die < 11) {
-          const count = below(random, twin.length + 1)
+          const count = randomBelow(random, model.length + 1)
           rows.dropFirst(count)
-          twin = twin.slice(count)
+          model = model.slice(count)
         } else {
           const next = new EntryRows()
-          const behind = Array.from({ length: below(random, 30) }, any)
-          for (const row of behind) push(next, row)
-          rows = rows.joined(next)
-          twin.push(...behind)
+          const appended = Array.from({ length: randomBelow(random, 30) }, any)
+          for (const row of appended) push(next, row)
+          rows = rows.appendRows(next)
+          model.push(...appended)
         }
-        expect(rowsOf(rows)).toEqual(twin)
+        expect(rowsOf(rows)).toEqual(model)
       }
     })
   })

@@ -1,5 +1,5 @@
 import { deepStrictEqual } from 'node:assert/strict'
-import { below, type Random } from '@stratakv/core'
+import { type Random, randomBelow } from '@stratakv/core'
 import type { FuzzTarget } from '@stratakv/testkit'
 import type { BatchFault } from '../src/format/batch-fault.ts'
 import { readEntriesBlock } from '../src/format/batch-reader.ts'
@@ -10,20 +10,25 @@ import { goldenBatches } from './format/golden-batches.ts'
 import { naiveBatch } from './format/naive-batch.ts'
 
 /** Wraps a fault of the format layer, because a fuzz target rejects an input by throwing. */
-class Refused extends Error {}
+class Rejected extends Error {}
 
-function accepted<T extends object>(answer: T | BatchFault | HeaderFault): T {
-  if ('fault' in answer) throw new Refused(`${answer.fault}: ${answer.detail}`)
-  return answer
+function accepted<T extends object>(result: T | BatchFault | HeaderFault): T {
+  if ('fault' in result) throw new Rejected(`${result.fault}: ${result.detail}`)
+  return result
 }
 
 const some = (random: Random, maxLength: number) =>
-  Uint8Array.from({ length: below(random, maxLength) }, () => below(random, 256))
+  Uint8Array.from({ length: randomBelow(random, maxLength) }, () => randomBelow(random, 256))
 
 function someItems(random: Random): Item[] {
-  const regionId = below(random, 300)
+  const regionId = randomBelow(random, 300)
   return [
-    { type: 'entries', regionId, firstIndex: random.uint32() * 2 ** below(random, 20), payloads: [some(random, 40)] },
+    {
+      type: 'entries',
+      regionId,
+      firstIndex: random.uint32() * 2 ** randomBelow(random, 20),
+      payloads: [some(random, 40)],
+    },
     { type: 'put', regionId, key: some(random, 9), value: some(random, 200) },
     { type: 'entries', regionId: 7, firstIndex: 1, payloads: [some(random, 9), new Uint8Array(0), some(random, 300)] },
     { type: 'delete', regionId, key: some(random, 9) },
@@ -39,10 +44,10 @@ function checkItems(items: readonly Item[]): void {
 
 export const batchTarget: FuzzTarget<Item[]> = {
   name: 'raft-engine/batch',
-  refusals: [Refused],
+  expectedErrors: [Rejected],
   seeds: (random) => [
     ...goldenBatches.map(({ bytes }) => bytes),
-    ...Array.from({ length: 8 }, () => naiveBatch(someItems(random).slice(below(random, 6)))),
+    ...Array.from({ length: 8 }, () => naiveBatch(someItems(random).slice(randomBelow(random, 6)))),
   ],
   decode: (input) => accepted(readBatch(input)),
   check: checkItems,
@@ -54,7 +59,7 @@ export const batchTarget: FuzzTarget<Item[]> = {
  */
 export const sealedBatchTarget: FuzzTarget<Item[]> = {
   name: 'raft-engine/batch-with-right-checksums',
-  refusals: [Refused],
+  expectedErrors: [Rejected],
   seeds: batchTarget.seeds,
   decode(input) {
     const batch = input.slice()
@@ -80,7 +85,7 @@ export const sealedBatchTarget: FuzzTarget<Item[]> = {
 /** Reads a block of compressed entries after recomputing its checksum. */
 export const entriesBlockTarget: FuzzTarget<Uint8Array> = {
   name: 'raft-engine/entries-block',
-  refusals: [Refused],
+  expectedErrors: [Rejected],
   seeds: (random) =>
     [some(random, 100), new Uint8Array(2000), Uint8Array.from([...some(random, 50), ...new Uint8Array(300)])].map(
       (raw) => {
@@ -102,7 +107,7 @@ export const entriesBlockTarget: FuzzTarget<Uint8Array> = {
 
 export const fileHeaderTarget: FuzzTarget<FileHeader> = {
   name: 'raft-engine/file-header',
-  refusals: [Refused],
+  expectedErrors: [Rejected],
   seeds: () => [encodeFileHeader(1), encodeFileHeader(2)],
   decode: (input) => accepted(decodeFileHeader(input)),
   check({ version, lengthBytes, alignmentBytes }, input) {
@@ -114,14 +119,14 @@ export const fileHeaderTarget: FuzzTarget<FileHeader> = {
 
 export const fileNameTarget: FuzzTarget<LogFileName> = {
   name: 'raft-engine/file-name',
-  refusals: [Refused],
+  expectedErrors: [Rejected],
   seeds: () =>
     [logFileName('append', 1), logFileName('rewrite', 2 ** 53 - 1), reservedFileName(12), 'LOCK'].map((name) =>
       new TextEncoder().encode(name),
     ),
   decode(input) {
     const parsed = parseFileName(String.fromCharCode(...input))
-    if (parsed === undefined) throw new Refused('not a log file name')
+    if (parsed === undefined) throw new Rejected('not a log file name')
     return parsed
   },
   check({ kind, seq }, input) {

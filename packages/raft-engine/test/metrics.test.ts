@@ -1,28 +1,28 @@
-import { below, KiB, type Random, seededRandom, type Telemetry } from '@stratakv/core'
+import { KiB, type Random, randomBelow, seededRandom, type Telemetry } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import { describe, expect, it } from 'vitest'
 import { openRaftEngine, type RaftEngineListener } from '../src/index.ts'
 import { clock } from './crash/log-workload.ts'
 
 /** Records all values of each metric, by name and labels. */
-function recording(): { telemetry: Telemetry; told: Map<string, number[]>; declared: Set<string> } {
-  const told = new Map<string, number[]>()
+function recording(): { telemetry: Telemetry; recorded: Map<string, number[]>; declared: Set<string> } {
+  const recorded = new Map<string, number[]>()
   const declared = new Set<string>()
-  const tell = (name: string, value: number, labels: readonly string[]): void => {
+  const record = (name: string, value: number, labels: readonly string[]): void => {
     const key = [name, ...labels].join(' ')
-    told.set(key, [...(told.get(key) ?? []), value])
+    recorded.set(key, [...(recorded.get(key) ?? []), value])
   }
   const metric = ({ name }: { readonly name: string }) => {
     declared.add(name)
     return {
-      add: (amount: number, ...labels: readonly string[]) => tell(name, amount, labels),
-      set: (value: number, ...labels: readonly string[]) => tell(name, value, labels),
-      observe: (value: number, ...labels: readonly string[]) => tell(name, value, labels),
+      add: (amount: number, ...labels: readonly string[]) => record(name, amount, labels),
+      set: (value: number, ...labels: readonly string[]) => record(name, value, labels),
+      observe: (value: number, ...labels: readonly string[]) => record(name, value, labels),
     }
   }
   return {
     telemetry: { counter: metric, gauge: metric, histogram: metric, span: () => ({ end() {} }) },
-    told,
+    recorded,
     declared,
   }
 }
@@ -53,12 +53,12 @@ const names = [
 
 /** Bytes that LZ4 compresses to about a half. */
 function halfRandom(random: Random): Uint8Array {
-  return new Uint8Array(600).map((_, at) => (at < 300 ? below(random, 256) : 0))
+  return new Uint8Array(600).map((_, at) => (at < 300 ? randomBelow(random, 256) : 0))
 }
 
 describe('engine instrumentation', () => {
   it('reports every TiKV metric when a log is written, read and purged', async () => {
-    const { telemetry, told, declared } = recording()
+    const { telemetry, recorded, declared } = recording()
     const disk = createMemoryDisk({ random: seededRandom(1) })
     const engine = await openRaftEngine(
       { fileSystem: disk, clock, telemetry },
@@ -95,11 +95,11 @@ describe('engine instrumentation', () => {
     engine.get(1, key)
     await engine.close()
     expect([...declared].sort()).toEqual(names)
-    const silent = names.filter((name) => ![...told.keys()].some((told) => told.split(' ')[0] === name))
+    const silent = names.filter((name) => ![...recorded.keys()].some((recorded) => recorded.split(' ')[0] === name))
     expect(silent).toEqual([])
-    expect(Math.max(...told.get('raft_engine_log_file_count append')!)).toBeGreaterThan(1)
-    expect(told.get('raft_engine_write_size')!.length).toBe(600)
-    expect(told.get('raft_engine_write_compression_ratio')!.every((ratio) => ratio > 0 && ratio < 1)).toBe(true)
+    expect(Math.max(...recorded.get('raft_engine_log_file_count append')!)).toBeGreaterThan(1)
+    expect(recorded.get('raft_engine_write_size')!.length).toBe(600)
+    expect(recorded.get('raft_engine_write_compression_ratio')!.every((ratio) => ratio > 0 && ratio < 1)).toBe(true)
   })
 
   it('notifies listeners in order: file opened, appended, applied', async () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { type PurgeCandidate, planPurge, purgeMarks } from '../src/purge-plan.ts'
+import { type PurgeCandidate, planPurge, purgeWatermarks } from '../src/purge-plan.ts'
 
 /** A region with `rewriteCount` entries in the rewrite queue and one entry in each of the append files `seqs` after them. */
 const region = (regionId: number, seqs: readonly number[], rewriteCount = 0): PurgeCandidate => ({
@@ -13,34 +13,34 @@ const region = (regionId: number, seqs: readonly number[], rewriteCount = 0): Pu
 })
 
 const times = (count: number, seq: number) => new Array<number>(count).fill(seq)
-const marks = { compactSeq: 3, rewriteSeq: 8 }
+const watermarks = { compactSeq: 3, rewriteSeq: 8 }
 
 describe('planPurge', () => {
   it('puts the watermarks at 20% and 70%, and never at the active file', () => {
-    expect(purgeMarks(1, 10)).toEqual({ compactSeq: 3, rewriteSeq: 8 })
-    expect(purgeMarks(11, 20)).toEqual({ compactSeq: 13, rewriteSeq: 18 })
-    expect(purgeMarks(1, 2)).toEqual({ compactSeq: 1, rewriteSeq: 1 })
+    expect(purgeWatermarks(1, 10)).toEqual({ compactSeq: 3, rewriteSeq: 8 })
+    expect(purgeWatermarks(11, 20)).toEqual({ compactSeq: 13, rewriteSeq: 18 })
+    expect(purgeWatermarks(1, 2)).toEqual({ compactSeq: 1, rewriteSeq: 1 })
   })
 
-  const cases: readonly (readonly [string, PurgeCandidate, 'copy' | 'ask' | 'leave'])[] = [
-    ['few entries in an old file', region(1, times(5, 1)), 'copy'],
-    ['few entries in a file up to the watermark', region(1, times(5, 8)), 'copy'],
-    ['few entries after the watermark', region(1, times(5, 9)), 'leave'],
-    ['nothing in the append queue', region(1, [], 4), 'leave'],
-    ['31 entries in old files', region(1, times(31, 1)), 'copy'],
-    ['32 entries in old files', region(1, times(32, 1)), 'ask'],
-    ['32 entries, the first in a file that is not old', region(1, times(32, 4)), 'leave'],
-    ['32 entries, the last of them after the watermark', region(1, [...times(31, 1), 9]), 'copy'],
-    ['rewritten ones, and many after them', region(1, times(32, 5), 3), 'ask'],
-    ['31 rewritten ones, and one after them', region(1, times(1, 5), 31), 'ask'],
-    ['a few rewritten ones, and few after them', region(1, times(4, 5), 3), 'copy'],
+  const cases: readonly (readonly [string, PurgeCandidate, 'rewrite' | 'report' | 'skip'])[] = [
+    ['few entries in an old file', region(1, times(5, 1)), 'rewrite'],
+    ['few entries in a file up to the watermark', region(1, times(5, 8)), 'rewrite'],
+    ['few entries after the watermark', region(1, times(5, 9)), 'skip'],
+    ['nothing in the append queue', region(1, [], 4), 'skip'],
+    ['31 entries in old files', region(1, times(31, 1)), 'rewrite'],
+    ['32 entries in old files', region(1, times(32, 1)), 'report'],
+    ['32 entries, the first in a file that is not old', region(1, times(32, 4)), 'skip'],
+    ['32 entries, the last of them after the watermark', region(1, [...times(31, 1), 9]), 'rewrite'],
+    ['rewritten ones, and many after them', region(1, times(32, 5), 3), 'report'],
+    ['31 rewritten ones, and one after them', region(1, times(1, 5), 31), 'report'],
+    ['a few rewritten ones, and few after them', region(1, times(4, 5), 3), 'rewrite'],
   ]
   for (const [name, candidate, expected] of cases) {
     it(`${name}: ${expected}`, () => {
-      const { rewrite, report } = planPurge([candidate], marks, new Map())
+      const { rewrite, report } = planPurge([candidate], watermarks, new Map())
       expect({ rewrite, report }).toEqual({
-        rewrite: expected === 'copy' ? [1] : [],
-        report: expected === 'ask' ? [1] : [],
+        rewrite: expected === 'rewrite' ? [1] : [],
+        report: expected === 'report' ? [1] : [],
       })
     })
   }
@@ -49,13 +49,13 @@ describe('planPurge', () => {
     const heavy = region(1, times(40, 1))
     let counts: ReadonlyMap<number, number> = new Map()
     for (let round = 1; round <= 10; round++) {
-      const plan = planPurge([heavy], marks, counts)
+      const plan = planPurge([heavy], watermarks, counts)
       expect([round, plan.report, plan.rewrite]).toEqual([round, [1], round === 10 ? [1] : []])
       counts = plan.reportCounts
     }
     expect(counts.size).toBe(0)
-    counts = planPurge([heavy], marks, new Map([[1, 5]])).reportCounts
+    counts = planPurge([heavy], watermarks, new Map([[1, 5]])).reportCounts
     expect(counts.get(1)).toBe(6)
-    expect(planPurge([region(1, times(5, 9))], marks, counts).reportCounts.size).toBe(0)
+    expect(planPurge([region(1, times(5, 9))], watermarks, counts).reportCounts.size).toBe(0)
   })
 })

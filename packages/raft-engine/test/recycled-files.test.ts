@@ -35,7 +35,7 @@ it('removes no file while an older one is being renamed', async () => {
   }
   await disk.createDirectory(directory)
   await recycled.retire(await purged(1), 1)
-  const taken = recycled.whileNaming(async () => {
+  const taken = recycled.whileRenaming(async () => {
     const file = await recycled.take(9, header)
     await fileSystem.syncDirectory(directory)
     return file
@@ -43,7 +43,7 @@ it('removes no file while an older one is being renamed', async () => {
   const retired = (async () => {
     for (const seq of [2, 3, 4]) await recycled.retire(await purged(seq), 1)
   })()
-  for (let turn = 0; turn < 50; turn++) await undefined
+  for (let tick = 0; tick < 50; tick++) await undefined
   const names = async () => (await disk.list(directory)).map(({ name }) => Number.parseInt(name, 10))
   const before = await names()
   expect(before).toContain(1)

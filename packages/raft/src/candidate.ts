@@ -1,7 +1,7 @@
-import { idText, messageName, roleName } from './describe.ts'
-import { askForVotes } from './election.ts'
+import { formatId, messageName, roleName } from './describe.ts'
+import { requestVotes } from './election.ts'
 import { RaftProposalDroppedError } from './errors.ts'
-import { follow } from './follower.ts'
+import { handleLeaderMessage } from './follower.ts'
 import type { Message } from './message.ts'
 import type { RaftCore } from './raft-core.ts'
 import { broadcastAppend } from './replication.ts'
@@ -17,28 +17,28 @@ export function stepCandidate(core: RaftCore, message: Message): void {
     case 'snapshot':
       // The sender leads this term: it won the election.
       core.becomeFollower(message.term, message.from)
-      follow(core, message)
+      handleLeaderMessage(core, message)
       return
     case 'vote-response':
     case 'pre-vote-response':
-      if ((message.type === 'vote-response') === (core.role === 'candidate')) voteCounted(core, message)
+      if ((message.type === 'vote-response') === (core.role === 'candidate')) handleVoteResponse(core, message)
       return
     case 'timeout-now':
       core.debug(() => {
-        return `${core.name} [term ${core.term} state ${roleName(core.role)}] ignored MsgTimeoutNow from ${idText(message.from)}`
+        return `${core.name} [term ${core.term} state ${roleName(core.role)}] ignored MsgTimeoutNow from ${formatId(message.from)}`
       })
   }
 }
 
-function voteCounted(core: RaftCore, { type, from, reject }: Message): void {
+function handleVoteResponse(core: RaftCore, { type, from, reject }: Message): void {
   const name = messageName(type)
   core.info(() => {
-    return `${core.name} received ${name}${reject ? ' rejection' : ''} from ${idText(from)} at term ${core.term}`
+    return `${core.name} received ${name}${reject ? ' rejection' : ''} from ${formatId(from)} at term ${core.term}`
   })
   const { granted, rejected, result } = core.recordVote(from, !reject)
   core.info(() => `${core.name} has received ${granted} ${name} votes and ${rejected} vote rejections`)
   if (result === 'lost') core.becomeFollower(core.term, 0)
-  else if (result === 'won' && core.role === 'pre-candidate') askForVotes(core, 'election')
+  else if (result === 'won' && core.role === 'pre-candidate') requestVotes(core, 'election')
   else if (result === 'won') {
     core.becomeLeader()
     broadcastAppend(core)

@@ -94,7 +94,7 @@ export function entryName(type: EntryType): string {
 }
 
 /** Node ids are printed in hexadecimal. */
-export function idText(id: NodeId): string {
+export function formatId(id: NodeId): string {
   checkArgument('id', id, is.unsigned)
   return id.toString(16)
 }
@@ -109,7 +109,7 @@ export type ProgressField =
   | 'isRecentlyActive'
   | 'inflights'
 
-export function progressText(progress: Readonly<Pick<Progress, ProgressField>>): string {
+export function formatProgress(progress: Readonly<Pick<Progress, ProgressField>>): string {
   checkArgument('progress', progress, is.anyObject)
   const { state, match, next, isLearner, isPaused, pendingSnapshot, isRecentlyActive, inflights } = progress
   let text = `${stateNames[state]} match=${match} next=${next}`
@@ -121,18 +121,18 @@ export function progressText(progress: Readonly<Pick<Progress, ProgressField>>):
   return text
 }
 
-export function membershipText(membership: Membership): string {
+export function formatMembership(membership: Membership): string {
   checkArgument('membership', membership, is.anyObject)
   const { voters, learners, learnersNext, autoLeave } = membership
-  let text = `voters=${idsText(voters.incoming)}`
-  if (isJoint(voters)) text += `&&${idsText(voters.outgoing)}`
-  if (learners.size > 0) text += ` learners=${idsText(learners)}`
-  if (learnersNext.size > 0) text += ` learners_next=${idsText(learnersNext)}`
+  let text = `voters=${formatIds(voters.incoming)}`
+  if (isJoint(voters)) text += `&&${formatIds(voters.outgoing)}`
+  if (learners.size > 0) text += ` learners=${formatIds(learners)}`
+  if (learnersNext.size > 0) text += ` learners_next=${formatIds(learnersNext)}`
   if (autoLeave) text += ' autoleave'
   return text
 }
 
-export function confStateText(state: ConfState): string {
+export function formatConfState(state: ConfState): string {
   checkArgument('state', state, confStateCheck)
   const { voters, votersOutgoing, learners, learnersNext, autoLeave } = state
   const list = (ids: readonly NodeId[]): string => `[${ids.join(' ')}]`
@@ -147,13 +147,13 @@ const changeLetters: Readonly<Record<ConfChangeType, string>> = {
 }
 
 /** For example `v1 l2 r3`: 1 becomes a voter, 2 becomes a learner, 3 is removed. */
-export function changesText(changes: readonly ConfChangeSingle[]): string {
+export function formatChanges(changes: readonly ConfChangeSingle[]): string {
   checkArgument('changes', changes, changesCheck)
   return changes.map(({ type, nodeId }) => `${changeLetters[type]}${nodeId}`).join(' ')
 }
 
 /** A membership change as etcd prints it in log lines. Empty for an entry without data. */
-export function confChangeText(entry: Pick<Entry, 'type' | 'data'>, change: ConfChange): string {
+export function formatConfChange(entry: Pick<Entry, 'type' | 'data'>, change: ConfChange): string {
   checkArgument('entry', entry, entryCheck)
   checkArgument('change', change, confChangeCheck)
   const { type, data } = entry
@@ -167,6 +167,6 @@ export function confChangeText(entry: Pick<Entry, 'type' | 'data'>, change: Conf
 
 const decoder = new TextDecoder()
 
-function idsText(ids: ReadonlySet<NodeId>): string {
+function formatIds(ids: ReadonlySet<NodeId>): string {
   return `(${ascending(ids).join(' ')})`
 }

@@ -1,4 +1,4 @@
-import { idText, messageName } from './describe.ts'
+import { formatId, messageName } from './describe.ts'
 import type { Message } from './message.ts'
 import { votersOf } from './quorum/joint.ts'
 import type { RaftCore } from './raft-core.ts'
@@ -23,20 +23,20 @@ export function startElection(core: RaftCore, campaign: Campaign): void {
     return
   }
   if (!core.isPromotable) {
-    core.say('warn', () => `${core.name} is unpromotable and can not campaign`)
+    core.logAt('warn', () => `${core.name} is unpromotable and can not campaign`)
     return
   }
   if (hasUnappliedConfChange(core)) {
-    core.say('warn', () => {
+    core.logAt('warn', () => {
       return `${core.name} cannot campaign at term ${core.term} since there are still pending configuration changes to apply`
     })
     return
   }
   core.info(() => `${core.name} is starting a new election at term ${core.term}`)
-  askForVotes(core, campaign)
+  requestVotes(core, campaign)
 }
 
-export function askForVotes(core: RaftCore, campaign: Campaign): void {
+export function requestVotes(core: RaftCore, campaign: Campaign): void {
   const isPre = campaign === 'pre-election'
   if (isPre) core.becomePreCandidate()
   else core.becomeCandidate()
@@ -51,7 +51,7 @@ export function askForVotes(core: RaftCore, campaign: Campaign): void {
     if (id === core.id) core.send(isPre ? 'pre-vote-response' : 'vote-response', id, { term })
     else {
       core.info(() => {
-        return `${core.name} [logterm: ${logTerm}, index: ${index}] sent ${messageName(type)} request to ${idText(id)} at term ${core.term}`
+        return `${core.name} [logterm: ${logTerm}, index: ${index}] sent ${messageName(type)} request to ${formatId(id)} at term ${core.term}`
       })
       core.send(type, id, { term, index, logTerm, ...context })
     }
@@ -59,7 +59,7 @@ export function askForVotes(core: RaftCore, campaign: Campaign): void {
 }
 
 /** Handles the vote request of a candidate or pre-candidate. (Raft paper, figure 2, RequestVote.) */
-export function answerCandidate(core: RaftCore, message: Message): void {
+export function handleVoteRequest(core: RaftCore, message: Message): void {
   const { from, type, term, index, logTerm } = message
   const isPre = type === 'pre-vote'
   const mayVote =
@@ -67,21 +67,21 @@ export function answerCandidate(core: RaftCore, message: Message): void {
     // term, and a pre-vote for a later term.
     core.vote === from || (core.vote === 0 && core.leader === 0) || (isPre && term > core.term)
   if (isPre && outranks(core, message)) {
-    core.info(() => voteText(core, message, 'ignored'))
+    core.info(() => formatVote(core, message, 'ignored'))
     return
   }
-  const answer = isPre ? 'pre-vote-response' : 'vote-response'
+  const responseType = isPre ? 'pre-vote-response' : 'vote-response'
   if (!mayVote || !core.log.isUpToDate(index, logTerm)) {
-    core.info(() => voteText(core, message, 'rejected'))
-    core.send(answer, from, { term: core.term, reject: true })
+    core.info(() => formatVote(core, message, 'rejected'))
+    core.send(responseType, from, { term: core.term, reject: true })
     return
   }
-  core.info(() => voteText(core, message, 'cast'))
+  core.info(() => formatVote(core, message, 'cast'))
   // The response carries the term of the request. A pre-candidate campaigns for the next term and would ignore a
   // response with the current one.
-  core.send(answer, from, { term })
+  core.send(responseType, from, { term })
   if (isPre) {
-    if (core.options.avoidsSplitVotes) leaveTimeToWin(core)
+    if (core.options.avoidSplitVotes) deferCampaign(core)
     return
   }
   core.electionElapsed = 0
@@ -90,7 +90,7 @@ export function answerCandidate(core: RaftCore, message: Message): void {
 
 /** True when this node campaigns for the same term as the sender of a pre-vote, and only this node should continue. */
 function outranks({ options, role, id, term, log }: RaftCore, message: Message): boolean {
-  if (!options.avoidsSplitVotes || role !== 'pre-candidate' || message.term !== term + 1) return false
+  if (!options.avoidSplitVotes || role !== 'pre-candidate' || message.term !== term + 1) return false
   return id > message.from && message.logTerm === log.lastTerm && message.index === log.lastIndex
 }
 
@@ -98,7 +98,7 @@ function outranks({ options, role, id, term, log }: RaftCore, message: Message):
  * Defers this node's own campaign, because it has just granted a pre-vote. The timeout is capped, so that a node which
  * keeps requesting votes but never receives the responses cannot block this one indefinitely.
  */
-function leaveTimeToWin(core: RaftCore): void {
+function deferCampaign(core: RaftCore): void {
   core.electionTimeout = 2 * core.options.electionTicks
 }
 
@@ -106,19 +106,19 @@ function leaveTimeToWin(core: RaftCore): void {
  * Must be called on each tick of a pre-candidate. Resends the pre-vote to voters that have not responded: they may have
  * ignored it because their leader's lease had not expired. Otherwise the node would wait for another election timeout.
  */
-export function repeatPreVote(core: RaftCore): void {
+export function resendPreVote(core: RaftCore): void {
   const { options, electionElapsed, log, votes } = core
-  if (!options.avoidsSplitVotes || electionElapsed % options.heartbeatTicks !== 0) return
+  if (!options.avoidSplitVotes || electionElapsed % options.heartbeatTicks !== 0) return
   for (const id of votersOf(core.voters)) {
     if (id === core.id || votes.has(id)) continue
     core.send('pre-vote', id, { term: core.term + 1, index: log.lastIndex, logTerm: log.lastTerm })
   }
 }
 
-export function voteText(core: RaftCore, { type, from, logTerm, index }: Message, what: string): string {
+export function formatVote(core: RaftCore, { type, from, logTerm, index }: Message, what: string): string {
   const { log, vote, term } = core
   const verb = what === 'cast' ? `cast ${messageName(type)} for` : `${what} ${messageName(type)} from`
-  return `${core.name} [logterm: ${log.lastTerm}, index: ${log.lastIndex}, vote: ${idText(vote)}] ${verb} ${idText(from)} [logterm: ${logTerm}, index: ${index}] at term ${term}`
+  return `${core.name} [logterm: ${log.lastTerm}, index: ${log.lastIndex}, vote: ${formatId(vote)}] ${verb} ${formatId(from)} [logterm: ${logTerm}, index: ${index}] at term ${term}`
 }
 
 /** True when a committed membership change is not applied yet. The node would campaign among the old members. */

@@ -1,4 +1,4 @@
-import { checkArgument, is } from '@stratakv/core'
+import { checkArgument, is, varintBytes } from '@stratakv/core'
 import type { Entry } from './entry.ts'
 
 /** Approximate size of an entry in a protobuf message. Message and batch limits count these bytes. */
@@ -35,10 +35,4 @@ export function limitEntries(entries: readonly Entry[], maxBytes: number): reado
     if (bytes > maxBytes && at > 0) return entries.slice(0, at)
   }
   return entries
-}
-
-function varintBytes(value: number): number {
-  let bytes = 1
-  for (let rest = value; rest >= 128; rest /= 128) bytes++
-  return bytes
 }

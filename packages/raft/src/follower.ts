@@ -1,9 +1,9 @@
-import { confStateText, idText } from './describe.ts'
+import { formatConfState, formatId } from './describe.ts'
 import { startElection } from './election.ts'
 import { RaftProposalDroppedError } from './errors.ts'
 import { switchMembers } from './membership-step.ts'
 import { type Message, type MessageType, newMessage, type Snapshot } from './message.ts'
-import { type RaftCore, snapshotText } from './raft-core.ts'
+import { formatSnapshot, type RaftCore } from './raft-core.ts'
 
 /** @throws RaftProposalDroppedError */
 export function stepFollower(core: RaftCore, message: Message): void {
@@ -16,7 +16,7 @@ export function stepFollower(core: RaftCore, message: Message): void {
     case 'snapshot':
       core.electionElapsed = 0
       core.leader = message.from
-      follow(core, message)
+      handleLeaderMessage(core, message)
       return
     case 'transfer-leader':
       forward(core, message, 'leader transfer msg')
@@ -26,7 +26,7 @@ export function stepFollower(core: RaftCore, message: Message): void {
       return
     case 'timeout-now':
       core.info(() => {
-        return `${core.name} [term ${core.term}] received MsgTimeoutNow from ${idText(message.from)} and starts an election to get leadership.`
+        return `${core.name} [term ${core.term}] received MsgTimeoutNow from ${formatId(message.from)} and starts an election to get leadership.`
       })
       // No pre-vote: the leader itself has asked this node to take over.
       startElection(core, 'transfer')
@@ -42,11 +42,11 @@ export function stepFollower(core: RaftCore, message: Message): void {
 }
 
 /** Handles an append, heartbeat or snapshot of the leader of this term. */
-export function follow(core: RaftCore, message: Message): void {
+export function handleLeaderMessage(core: RaftCore, message: Message): void {
   if (message.type === 'append') appendEntries(core, message)
   else if (message.type === 'heartbeat') {
     core.log.commitTo(message.commit)
-    answer(core, 'heartbeat-response', message.from, { context: message.context })
+    respond(core, 'heartbeat-response', message.from, { context: message.context })
   } else restoreSnapshot(core, message)
 }
 
@@ -65,36 +65,36 @@ function forward(core: RaftCore, message: Message, what: string): boolean {
 
 function forgetLeader(core: RaftCore): void {
   if (core.options.reads === 'lease') {
-    core.say('error', () => 'ignoring MsgForgetLeader due to ReadOnlyLeaseBased')
+    core.logAt('error', () => 'ignoring MsgForgetLeader due to ReadOnlyLeaseBased')
     return
   }
   if (core.leader === 0) return
-  core.info(() => `${core.name} forgetting leader ${idText(core.leader)} at term ${core.term}`)
+  core.info(() => `${core.name} forgetting leader ${formatId(core.leader)} at term ${core.term}`)
   core.leader = 0
 }
 
 function appendEntries(core: RaftCore, { from, index, logTerm, entries, commit }: Message): void {
   const { log } = core
   if (core.needsSnapshot) {
-    answer(core, 'append-response', from, { index, reject: true, requestSnapshot: log.committed })
+    respond(core, 'append-response', from, { index, reject: true, requestSnapshot: log.committed })
     return
   }
   // A stale append: it starts below the local commit index.
   if (index < log.committed) {
-    answer(core, 'append-response', from, { index: log.committed })
+    respond(core, 'append-response', from, { index: log.committed })
     return
   }
   const last = log.appendSlice({ prevIndex: index, prevTerm: logTerm, entries }, commit)
   if (last !== undefined) {
-    answer(core, 'append-response', from, { index: last })
+    respond(core, 'append-response', from, { index: last })
     return
   }
   core.debug(() => {
-    return `${core.name} [logterm: ${log.termOrZero(index)}, index: ${index}] rejected MsgApp [logterm: ${logTerm}, index: ${index}] from ${idText(from)}`
+    return `${core.name} [logterm: ${log.termOrZero(index)}, index: ${index}] rejected MsgApp [logterm: ${logTerm}, index: ${index}] from ${formatId(from)}`
   })
   // A hint where the logs may agree: the last entry here, up to `index`, whose term is not above the leader's term at `index`.
   const hint = log.findConflictByTerm(Math.min(index, log.lastIndex), logTerm)
-  answer(core, 'append-response', from, { index, reject: true, rejectHint: hint.index, logTerm: hint.term })
+  respond(core, 'append-response', from, { index, reject: true, rejectHint: hint.index, logTerm: hint.term })
 }
 
 function restoreSnapshot(core: RaftCore, { from, snapshot }: Message): void {
@@ -102,11 +102,11 @@ function restoreSnapshot(core: RaftCore, { from, snapshot }: Message): void {
   const { log } = core
   const isRestored = restore(core, snapshot)
   core.info(() => {
-    return `${core.name} [commit: ${log.committed}] ${isRestored ? 'restored' : 'ignored'} snapshot ${snapshotText(snapshot)}`
+    return `${core.name} [commit: ${log.committed}] ${isRestored ? 'restored' : 'ignored'} snapshot ${formatSnapshot(snapshot)}`
   })
   // The leader would ignore further snapshot requests after an acknowledgement.
   if (core.needsSnapshot) return
-  answer(core, 'append-response', from, { index: isRestored ? log.lastIndex : log.committed })
+  respond(core, 'append-response', from, { index: isRestored ? log.lastIndex : log.committed })
 }
 
 /** False when the node does not need the snapshot. */
@@ -117,25 +117,25 @@ function restore(core: RaftCore, snapshot: Snapshot): boolean {
   const { voters, learners, votersOutgoing } = confState
   // `learnersNext` need not be searched: all of it is in `votersOutgoing` too.
   if (![...voters, ...learners, ...votersOutgoing].includes(core.id)) {
-    core.say('warn', () => {
-      return `${core.name} attempted to restore snapshot but it is not in the ConfState ${confStateText(confState)}; should never happen`
+    core.logAt('warn', () => {
+      return `${core.name} attempted to restore snapshot but it is not in the ConfState ${formatConfState(confState)}; should never happen`
     })
     return false
   }
   const describe = (): string =>
     `${core.name} [commit: ${log.committed}, lastindex: ${log.lastIndex}, lastterm: ${log.lastTerm}]`
   if (!core.needsSnapshot && log.matches(index, term)) {
-    core.info(() => `${describe()} fast-forwarded commit to snapshot ${snapshotText(snapshot)}`)
+    core.info(() => `${describe()} fast-forwarded commit to snapshot ${formatSnapshot(snapshot)}`)
     log.commitTo(index)
     return false
   }
   core.needsSnapshot = false
   log.restore(snapshot)
   switchMembers(core, core.changer.restore(confState))
-  core.info(() => `${describe()} restored snapshot ${snapshotText(snapshot)}`)
+  core.info(() => `${describe()} restored snapshot ${formatSnapshot(snapshot)}`)
   return true
 }
 
-function answer(core: RaftCore, type: MessageType, to: number, fields: Partial<Message>): void {
-  core.send(type, to, core.options.reportsCommit ? { ...fields, commit: core.log.committed } : fields)
+function respond(core: RaftCore, type: MessageType, to: number, fields: Partial<Message>): void {
+  core.send(type, to, core.options.reportCommit ? { ...fields, commit: core.log.committed } : fields)
 }

@@ -3,7 +3,7 @@
  * ticks, messages and proposals, and gets back what it has to write, send and apply. The package itself does no I/O.
  *
  * There are three kinds of node. They differ in how the host reports that something is durable: {@link SyncNode},
- * {@link AppendMessagesNode} and {@link ReadyNumbersNode}.
+ * {@link AsyncStorageNode} and {@link AsyncReadyNode}.
  *
  * @packageDocumentation
  */
@@ -16,15 +16,15 @@ export type {
 } from './conf-change.ts'
 export type { ConfState, NodeId } from './conf-state.ts'
 export {
-  changesText,
-  confChangeText,
-  confStateText,
   entryName,
-  idText,
-  membershipText,
+  formatChanges,
+  formatConfChange,
+  formatConfState,
+  formatId,
+  formatMembership,
+  formatProgress,
   messageName,
   type ProgressField,
-  progressText,
   roleName,
 } from './describe.ts'
 export type { Entry, EntryType, Proposal } from './entry.ts'
@@ -47,10 +47,10 @@ export {
   type Snapshot,
   type StorageMessageType,
 } from './message.ts'
-export { AppendMessagesNode } from './node/append-messages-node.ts'
-export { GroupNode, type RaftStatus } from './node/group-node.ts'
+export { AsyncReadyNode, type NumberedReady } from './node/async-ready-node.ts'
+export { AsyncStorageNode } from './node/async-storage-node.ts'
+export { type RaftStatus, RawNode } from './node/raw-node.ts'
 export type { Ready, SoftState } from './node/ready.ts'
-export { type NumberedReady, ReadyNumbersNode } from './node/ready-numbers-node.ts'
 export { SyncNode } from './node/sync-node.ts'
 export { Inflights } from './progress/inflights.ts'
 export { Progress, type ProgressState } from './progress/progress.ts'
@@ -58,6 +58,6 @@ export { isJoint, isVoter, type JointVoters, jointCommitted, jointVote, votersOf
 export { majorityCommitted, majorityOf, majorityVote, type VoteResult, type Voters } from './quorum/majority.ts'
 export type { ReadState } from './raft-core.ts'
 export type { RaftDeps, RaftOptions } from './raft-options.ts'
+export { RestartVoteGuard } from './restart-vote-guard.ts'
 export type { RaftRole } from './role.ts'
 export { RaftCompactedError, RaftSnapshotUnavailableError, type RaftStorage, RaftUnavailableError } from './storage.ts'
-export { VoteEmbargo } from './vote-embargo.ts'

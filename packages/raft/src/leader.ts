@@ -1,5 +1,5 @@
 import type { ConfChange } from './conf-change.ts'
-import { confChangeText, idText, membershipText, messageName, progressText } from './describe.ts'
+import { formatConfChange, formatId, formatMembership, formatProgress, messageName } from './describe.ts'
 import type { Proposal } from './entry.ts'
 import { RaftProposalDroppedError } from './errors.ts'
 import { leavesJoint } from './membership-step.ts'
@@ -12,10 +12,10 @@ import {
   broadcastAppend,
   broadcastCommit,
   broadcastHeartbeat,
-  hearsCommitLater,
+  canDeferCommit,
+  expediteCommit,
   sendAppend,
   sendSnapshot,
-  tellCommitOf,
 } from './replication.ts'
 
 /** @throws RaftProposalDroppedError */
@@ -38,29 +38,29 @@ export function stepLeader(core: RaftCore, message: Message): void {
   }
   const progress = core.progress(message.from)
   if (progress === undefined) {
-    core.debug(() => `${core.name} no progress available for ${idText(message.from)}`)
+    core.debug(() => `${core.name} no progress available for ${formatId(message.from)}`)
     return
   }
   switch (message.type) {
     case 'append-response':
       progress.isRecentlyActive = true
-      if (core.options.reportsCommit) progress.committed = Math.max(progress.committed, message.commit)
-      if (message.requestSnapshot > 0) snapshotRequested(core, progress, message)
-      else if (message.reject) appendRefused(core, progress, message)
-      else appendTaken(core, progress, message)
+      if (core.options.reportCommit) progress.committed = Math.max(progress.committed, message.commit)
+      if (message.requestSnapshot > 0) handleSnapshotRequest(core, progress, message)
+      else if (message.reject) handleAppendRejected(core, progress, message)
+      else handleAppendAccepted(core, progress, message)
       break
     case 'heartbeat-response':
-      if (core.options.reportsCommit) progress.committed = Math.max(progress.committed, message.commit)
-      heartbeatAnswered(core, progress, message)
+      if (core.options.reportCommit) progress.committed = Math.max(progress.committed, message.commit)
+      handleHeartbeatResponse(core, progress, message)
       break
     case 'snapshot-status':
-      snapshotEnded(core, progress, message)
+      handleSnapshotStatus(core, progress, message)
       break
     case 'unreachable':
       // Appends that were sent but not acknowledged are probably lost.
       if (progress.state === 'replicate') progress.becomeProbe()
       core.debug(() => {
-        return `${core.name} failed to send message to ${idText(message.from)} because it is unreachable [${progressText(progress)}]`
+        return `${core.name} failed to send message to ${formatId(message.from)} because it is unreachable [${formatProgress(progress)}]`
       })
       break
     case 'transfer-leader':
@@ -74,7 +74,7 @@ export function propose(core: RaftCore, proposals: readonly Proposal[]): void {
   if (core.progress(core.id) === undefined) throw new RaftProposalDroppedError()
   if (core.transferee !== 0) {
     core.debug(() => {
-      return `${core.name} [term ${core.term}] transfer leadership to ${idText(core.transferee)} is in progress; dropping proposal`
+      return `${core.name} [term ${core.term}] transfer leadership to ${formatId(core.transferee)} is in progress; dropping proposal`
     })
     throw new RaftProposalDroppedError()
   }
@@ -92,19 +92,19 @@ export function propose(core: RaftCore, proposals: readonly Proposal[]): void {
 function withAllowedChange(core: RaftCore, proposal: Proposal, index: number): Proposal {
   if (proposal.type === 'normal') return proposal
   const change = core.confChanges.decode(proposal.type, proposal.data)
-  const refusal = core.options.skipsConfChangeChecks ? undefined : refusalOf(core, change)
-  if (refusal === undefined) {
+  const rejection = core.options.disableConfChangeValidation ? undefined : rejectionReason(core, change)
+  if (rejection === undefined) {
     core.pendingConfIndex = index
     core.urgentIndex = index
     return proposal
   }
   core.info(() => {
-    return `${core.name} ignoring conf change ${confChangeText(proposal, change)} at config ${membershipText(core.members.membership)}: ${refusal}`
+    return `${core.name} ignoring conf change ${formatConfChange(proposal, change)} at config ${formatMembership(core.members.membership)}: ${rejection}`
   })
   return { type: 'normal', data: new Uint8Array(0), context: new Uint8Array(0) }
 }
 
-function refusalOf({ pendingConfIndex, log, voters }: RaftCore, change: ConfChange): string | undefined {
+function rejectionReason({ pendingConfIndex, log, voters }: RaftCore, change: ConfChange): string | undefined {
   if (pendingConfIndex > log.applied) {
     return `possible unapplied conf change at index ${pendingConfIndex} (applied to ${log.applied})`
   }
@@ -116,13 +116,13 @@ function refusalOf({ pendingConfIndex, log, voters }: RaftCore, change: ConfChan
 
 function checkQuorum(core: RaftCore): void {
   if (!core.isQuorumActive) {
-    core.say('warn', () => `${core.name} stepped down to follower since quorum is not active`)
+    core.logAt('warn', () => `${core.name} stepped down to follower since quorum is not active`)
     core.becomeFollower(core.term, 0)
   }
   for (const [id, progress] of core.members.progress) if (id !== core.id) progress.isRecentlyActive = false
 }
 
-function snapshotRequested(core: RaftCore, progress: Progress, { from, requestSnapshot }: Message): void {
+function handleSnapshotRequest(core: RaftCore, progress: Progress, { from, requestSnapshot }: Message): void {
   // A follower that has acknowledged the index has its snapshot, so the request is stale.
   if (progress.state === 'snapshot' || progress.match >= requestSnapshot) return
   if (sendSnapshot(core, from, progress)) return
@@ -131,63 +131,63 @@ function snapshotRequested(core: RaftCore, progress: Progress, { from, requestSn
   progress.isFlowPaused = true
 }
 
-function appendRefused(core: RaftCore, progress: Progress, message: Message): void {
+function handleAppendRejected(core: RaftCore, progress: Progress, message: Message): void {
   const { type, from, index, rejectHint, logTerm } = message
   core.debug(() => {
-    return `${core.name} received ${messageName(type)}(rejected, hint: (index ${rejectHint}, term ${logTerm})) from ${idText(from)} for index ${index}`
+    return `${core.name} received ${messageName(type)}(rejected, hint: (index ${rejectHint}, term ${logTerm})) from ${formatId(from)} for index ${index}`
   })
   // The hint lets both sides skip whole terms: finding the common part takes at most one probe per term, not one per entry.
   const hint = logTerm > 0 ? core.log.findConflictByTerm(rejectHint, logTerm).index : rejectHint
   if (!progress.reject(index, hint)) return
-  core.debug(() => `${core.name} decreased progress of ${idText(from)} to [${progressText(progress)}]`)
+  core.debug(() => `${core.name} decreased progress of ${formatId(from)} to [${formatProgress(progress)}]`)
   if (progress.state === 'replicate') progress.becomeProbe()
   sendAppend(core, from, true)
 }
 
-function appendTaken(core: RaftCore, progress: Progress, { from, index }: Message): void {
+function handleAppendAccepted(core: RaftCore, progress: Progress, { from, index }: Message): void {
   // A response to a probe counts even if `match` is unchanged, because replication can resume.
-  const isNews = progress.acknowledge(index) || (progress.match === index && progress.state === 'probe')
-  if (!isNews) return
+  const isUpdated = progress.acknowledge(index) || (progress.match === index && progress.state === 'probe')
+  if (!isUpdated) return
   const { log } = core
   if (progress.state === 'probe') progress.becomeReplicate()
   else if (progress.state === 'replicate') progress.inflights.freeTo(index)
   else if (progress.match + 1 >= log.firstIndex) {
     core.debug(() => {
-      return `${core.name} recovered from needing snapshot, resumed sending replication messages to ${idText(from)} [${progressText(progress)}]`
+      return `${core.name} recovered from needing snapshot, resumed sending replication messages to ${formatId(from)} [${formatProgress(progress)}]`
     })
     // The same two steps as in etcd's raft.
     progress.becomeProbe()
     progress.becomeReplicate()
   }
-  if (core.commitCounted()) {
-    answerEarlyReads(core)
+  if (core.maybeCommit()) {
+    releasePendingReads(core)
     broadcastCommit(core)
-  } else if (from !== core.id && progress.canRaiseCommit(log.committed) && !hearsCommitLater(core, progress)) {
+  } else if (from !== core.id && progress.canRaiseCommit(log.committed) && !canDeferCommit(core, progress)) {
     sendAppend(core, from, true)
   }
   // One acknowledgement may free several slots of the in-flight window.
   if (from !== core.id) while (sendAppend(core, from, false));
   if (from === core.transferee && progress.match === log.lastIndex) {
-    core.info(() => `${core.name} sent MsgTimeoutNow to ${idText(from)} after received MsgAppResp`)
+    core.info(() => `${core.name} sent MsgTimeoutNow to ${formatId(from)} after received MsgAppResp`)
     core.send('timeout-now', from)
   }
 }
 
-function heartbeatAnswered(core: RaftCore, progress: Progress, { from, context }: Message): void {
+function handleHeartbeatResponse(core: RaftCore, progress: Progress, { from, context }: Message): void {
   progress.isRecentlyActive = true
   progress.isFlowPaused = false
   if (progress.match < core.log.lastIndex || progress.state === 'probe') sendAppend(core, from, true)
   if (core.options.reads !== 'safe') return
-  for (const read of core.reads.acknowledge(from, context, core.voters)) answerRead(core, read)
+  for (const read of core.reads.acknowledge(from, context, core.voters)) respondToRead(core, read)
 }
 
-function snapshotEnded(core: RaftCore, progress: Progress, { from, reject }: Message): void {
+function handleSnapshotStatus(core: RaftCore, progress: Progress, { from, reject }: Message): void {
   if (progress.state !== 'snapshot') return
   if (reject) progress.pendingSnapshot = 0
   progress.becomeProbe()
-  const how = reject ? 'failed' : 'succeeded'
+  const outcome = reject ? 'failed' : 'succeeded'
   core.debug(() => {
-    return `${core.name} snapshot ${how}, resumed sending replication messages to ${idText(from)} [${progressText(progress)}]`
+    return `${core.name} snapshot ${outcome}, resumed sending replication messages to ${formatId(from)} [${formatProgress(progress)}]`
   })
   // Pause until the follower acknowledges the snapshot or responds to the next heartbeat.
   progress.isFlowPaused = true
@@ -201,26 +201,26 @@ function transfer(core: RaftCore, progress: Progress, { from }: Message): void {
   const before = core.transferee
   if (before === from) {
     core.info(() => {
-      return `${core.name} [term ${core.term}] transfer leadership to ${idText(from)} is in progress, ignores request to same node ${idText(from)}`
+      return `${core.name} [term ${core.term}] transfer leadership to ${formatId(from)} is in progress, ignores request to same node ${formatId(from)}`
     })
     return
   }
   if (before !== 0) {
     core.transferee = 0
-    core.info(() => `${core.name} [term ${core.term}] abort previous transferring leadership to ${idText(before)}`)
+    core.info(() => `${core.name} [term ${core.term}] abort previous transferring leadership to ${formatId(before)}`)
   }
   if (from === core.id) {
     core.debug(() => `${core.name} is already leader. Ignored transferring leadership to self`)
     return
   }
-  core.info(() => `${core.name} [term ${core.term}] starts to transfer leadership to ${idText(from)}`)
+  core.info(() => `${core.name} [term ${core.term}] starts to transfer leadership to ${formatId(from)}`)
   // The transfer is aborted after one election timeout.
   core.electionElapsed = 0
   core.transferee = from
   if (progress.match === core.log.lastIndex) {
     core.send('timeout-now', from)
     core.info(() => {
-      return `${core.name} sends MsgTimeoutNow to ${idText(from)} immediately as ${idText(from)} already has up-to-date log`
+      return `${core.name} sends MsgTimeoutNow to ${formatId(from)} immediately as ${formatId(from)} already has up-to-date log`
     })
   } else {
     progress.isFlowPaused = false
@@ -232,12 +232,12 @@ function readIndex(core: RaftCore, request: Message): void {
   // Until it has committed an entry of its own term, a leader does not know how far its predecessors had committed.
   // This also holds for a sole voter: the stored commit index may be behind what was acknowledged to clients.
   if (!core.hasCommittedInTerm) {
-    core.earlyReads.push(request)
+    core.pendingReadIndexMessages.push(request)
     return
   }
   const { incoming, outgoing } = core.voters
   if (incoming.size === 1 && outgoing.size === 0) {
-    answerRead(core, { request, index: core.log.committed })
+    respondToRead(core, { request, index: core.log.committed })
     return
   }
   startRead(core, request)
@@ -246,27 +246,27 @@ function readIndex(core: RaftCore, request: Message): void {
 function startRead(core: RaftCore, request: Message): void {
   const index = core.log.committed
   if (core.options.reads === 'lease') {
-    answerRead(core, { request, index })
+    respondToRead(core, { request, index })
     return
   }
   core.reads.add(request, index)
-  for (const read of core.reads.acknowledge(core.id, core.reads.context, core.voters)) answerRead(core, read)
+  for (const read of core.reads.acknowledge(core.id, core.reads.context, core.voters)) respondToRead(core, read)
   broadcastHeartbeat(core)
 }
 
-function answerEarlyReads(core: RaftCore): void {
-  if (core.earlyReads.length === 0 || !core.hasCommittedInTerm) return
-  const requests = core.earlyReads
-  core.earlyReads = []
+function releasePendingReads(core: RaftCore): void {
+  if (core.pendingReadIndexMessages.length === 0 || !core.hasCommittedInTerm) return
+  const requests = core.pendingReadIndexMessages
+  core.pendingReadIndexMessages = []
   for (const request of requests) startRead(core, request)
 }
 
-function answerRead(core: RaftCore, { request, index }: PendingRead): void {
+function respondToRead(core: RaftCore, { request, index }: PendingRead): void {
   const { from, entries } = request
   if (from === 0 || from === core.id) {
     core.readStates.push({ index, context: entries[0]?.data ?? new Uint8Array(0) })
     return
   }
   core.send('read-index-response', from, { index, entries })
-  tellCommitOf(core, index)
+  expediteCommit(core, index)
 }

@@ -10,14 +10,14 @@ import { checkArgument, type Instant, is, type Term } from '@stratakv/core'
  * it is sent, the leader has no lease for the rest of the term.
  */
 export class Lease {
-  readonly #lengthMs: number
+  readonly #durationMs: number
   #until: Instant = Number.NEGATIVE_INFINITY
   #term: Term = 0
   #forfeitedTerm: Term = 0
 
-  constructor(lengthMs: number) {
-    checkArgument('lengthMs', lengthMs, is.anyNumber)
-    this.#lengthMs = lengthMs
+  constructor(durationMs: number) {
+    checkArgument('durationMs', durationMs, is.anyNumber)
+    this.#durationMs = durationMs
   }
 
   /** Extends the lease. A quorum has acknowledged a message that the leader of `term` sent at `sentAt` or later. */
@@ -27,7 +27,7 @@ export class Lease {
     if (term === this.#forfeitedTerm) return
     if (term !== this.#term) this.#until = Number.NEGATIVE_INFINITY
     this.#term = term
-    this.#until = Math.max(this.#until, sentAt + this.#lengthMs)
+    this.#until = Math.max(this.#until, sentAt + this.#durationMs)
   }
 
   /** Disables the lease for the rest of `term`, because of a leader transfer. */
@@ -48,8 +48,8 @@ export class Lease {
   }
 
   /** True in the last quarter of the lease, when a read should trigger its renewal. */
-  isEnding(now: Instant): boolean {
+  needsRenewal(now: Instant): boolean {
     checkArgument('now', now, is.anyNumber)
-    return now >= this.#until - this.#lengthMs / 4
+    return now >= this.#until - this.#durationMs / 4
   }
 }

@@ -1,6 +1,6 @@
 import type { ConfChange } from './conf-change.ts'
 import type { ConfState } from './conf-state.ts'
-import { membershipText } from './describe.ts'
+import { formatMembership } from './describe.ts'
 import { confStateOf, type Members } from './membership/membership.ts'
 import { isVoter } from './quorum/joint.ts'
 import type { RaftCore } from './raft-core.ts'
@@ -31,19 +31,19 @@ export function applyConfChange(core: RaftCore, change: ConfChange): ConfState {
 export function switchMembers(core: RaftCore, members: Members): ConfState {
   core.setMembers(members)
   const { membership } = members
-  core.info(() => `${core.name} switched to configuration ${membershipText(membership)}`)
+  core.info(() => `${core.name} switched to configuration ${formatMembership(membership)}`)
   const state = confStateOf(membership)
   if (core.role !== 'leader') return state
   const own = core.progress(core.id)
   if (own === undefined || own.isLearner) {
     // By default the node stays leader, without counting itself, until another is elected, so that the others learn of
     // this change.
-    if (core.options.stepsDownOnRemoval) core.becomeFollower(core.term, 0)
+    if (core.options.stepDownOnRemoval) core.becomeFollower(core.term, 0)
     return state
   }
   if (state.voters.length === 0) return state
   // With fewer voters, more entries may have a majority. If not, new members still need the log.
-  if (core.commitCounted()) broadcastAppend(core)
+  if (core.maybeCommit()) broadcastAppend(core)
   else for (const id of core.memberIds) if (id !== core.id) sendAppend(core, id, false)
   if (core.transferee !== 0 && !isVoter(membership.voters, core.transferee)) core.transferee = 0
   return state

@@ -1,7 +1,7 @@
-import { assert, below, type LogIndex, type Random, type Term } from '@stratakv/core'
+import { assert, type LogIndex, type Random, randomBelow, type Term } from '@stratakv/core'
 import type { ConfChangeCodec } from './conf-change.ts'
 import type { NodeId } from './conf-state.ts'
-import { idText } from './describe.ts'
+import { formatId } from './describe.ts'
 import type { Entry, Proposal } from './entry.ts'
 import { payloadBytes } from './entry-bytes.ts'
 import { RaftLog } from './log/raft-log.ts'
@@ -65,14 +65,14 @@ export class RaftCore {
    * Reads that arrived before the leader had committed an entry of its own term. They wait, because it does not know
    * the commit index yet.
    */
-  earlyReads: Message[] = []
+  pendingReadIndexMessages: Message[] = []
   electionElapsed = 0
   heartbeatElapsed = 0
   electionTimeout = 0
   /** May be sent at any time. */
   messages: Message[] = []
   /** To be sent only when the current log and hard state are durable. */
-  promises: Message[] = []
+  messagesAfterAppend: Message[] = []
   readStates: ReadState[] = []
 
   constructor(
@@ -122,7 +122,7 @@ export class RaftCore {
   /** Queues a message from this node, with its current term. Votes must specify a term in `fields`. */
   send(type: MessageType, to: NodeId, fields: Partial<Message> = {}): void {
     const message = newMessage(type, to, this.id, this.#termOf(type, fields), fields)
-    if (isPromise(type)) this.promises.push(message)
+    if (needsPersistence(type)) this.messagesAfterAppend.push(message)
     else {
       assert(to !== this.id, 'a node sends only append and vote responses to itself')
       this.messages.push(message)
@@ -181,8 +181,8 @@ export class RaftCore {
     own.isRecentlyActive = true
     // One of the uncommitted entries may be a membership change. No other may be proposed before they are applied.
     this.pendingConfIndex = this.log.lastIndex
-    const isTaken = this.appendProposals([{ type: 'normal', data: noBytes, context: noBytes }])
-    assert(isTaken, 'an empty entry is always accepted')
+    const isAccepted = this.appendProposals([{ type: 'normal', data: noBytes, context: noBytes }])
+    assert(isAccepted, 'an empty entry is always accepted')
     this.urgentIndex = this.log.lastIndex
     this.info(() => `${this.name} became leader at term ${this.term}`)
   }
@@ -195,7 +195,7 @@ export class RaftCore {
     this.leader = 0
     this.electionElapsed = 0
     this.heartbeatElapsed = 0
-    this.electionTimeout = this.options.electionTicks + below(this.#random, this.options.electionTicks)
+    this.electionTimeout = this.options.electionTicks + randomBelow(this.#random, this.options.electionTicks)
     this.transferee = 0
     this.votes.clear()
     const { maxInflightCount, maxInflightBytes } = this.options
@@ -210,7 +210,7 @@ export class RaftCore {
     this.pendingConfIndex = 0
     this.uncommittedBytes = 0
     this.reads = new ReadIndexes()
-    this.earlyReads = []
+    this.pendingReadIndexMessages = []
   }
 
   /** Records the vote of node `id`, if it is the first in this election, and returns the tally. */
@@ -245,7 +245,7 @@ export class RaftCore {
     // With nothing uncommitted, a proposal of any size is accepted; otherwise a large one never could be. Empty
     // proposals are always accepted.
     if (this.uncommittedBytes > 0 && bytes > 0 && this.uncommittedBytes + bytes > maxUncommittedBytes) {
-      this.say('warn', () => {
+      this.logAt('warn', () => {
         return `${this.name} appending new entries to log would exceed uncommitted entry size limit; dropping proposal`
       })
       return false
@@ -262,9 +262,9 @@ export class RaftCore {
    * On a leader: commits what a majority of the voters has, if that ends with an entry of this term. Returns whether the commit
    * index has grown.
    */
-  commitCounted(): boolean {
+  maybeCommit(): boolean {
     const index = jointCommitted(this.voters, (id) => this.progress(id)?.match)
-    return this.log.commitCounted(Math.min(index, this.log.lastIndex), this.term)
+    return this.log.maybeCommit(Math.min(index, this.log.lastIndex), this.term)
   }
 
   /** True when an entry of this term is committed. Only then does a leader know the true commit index. */
@@ -281,26 +281,26 @@ export class RaftCore {
   // Log lines.
 
   get name(): string {
-    return idText(this.id)
+    return formatId(this.id)
   }
 
-  say(level: RaftLogLevel, text: () => string): void {
+  logAt(level: RaftLogLevel, text: () => string): void {
     if (this.options.logger.isEnabled(level)) this.options.logger.log(level, text())
   }
 
   info(text: () => string): void {
-    this.say('info', text)
+    this.logAt('info', text)
   }
 
   debug(text: () => string): void {
-    this.say('debug', text)
+    this.logAt('debug', text)
   }
 }
 
-function isPromise(type: MessageType): boolean {
+function needsPersistence(type: MessageType): boolean {
   return type === 'append-response' || type === 'vote-response' || type === 'pre-vote-response'
 }
 
-export function snapshotText({ index, term }: Snapshot): string {
+export function formatSnapshot({ index, term }: Snapshot): string {
   return `[index: ${index}, term: ${term}]`
 }

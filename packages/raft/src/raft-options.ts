@@ -62,21 +62,21 @@ export interface RaftOptions {
    * A leader that is no longer a voter steps down when it applies that change. Default: it stays leader until another
    * is elected.
    */
-  readonly stepsDownOnRemoval?: boolean
+  readonly stepDownOnRemoval?: boolean
   /**
    * Accepts every membership change, even if the current configuration does not allow it. For hosts that validate
    * changes themselves. Default: false.
    */
-  readonly skipsConfChangeChecks?: boolean
+  readonly disableConfChangeValidation?: boolean
   /** Followers report their commit index in their responses, as in raft-rs. Region merge needs it. Default: false. */
-  readonly reportsCommit?: boolean
+  readonly reportCommit?: boolean
   /**
    * A leader sends no message just to report a new commit index: the next append or heartbeat carries it. This halves
    * the number of messages, and followers apply entries up to a heartbeat later. The commit is still broadcast
    * immediately for membership changes, a leader's first entry, entries that a follower read needs, and those passed to
    * `expediteCommit`. (raft-rs: `skip_bcast_commit`.) Default: false.
    */
-  readonly tellsCommitLater?: boolean
+  readonly skipBroadcastCommit?: boolean
   /**
    * Breaks the tie when two nodes campaign at the same time: only the one with the more up-to-date log continues, or
    * with equal logs the one with the greater id. Otherwise they can split the vote, and the group waits for another
@@ -84,7 +84,7 @@ export interface RaftOptions {
    * vote. Also makes a node resend an unacknowledged pre-vote every `heartbeatTicks`. Requires `preVote`. Default:
    * false.
    */
-  readonly avoidsSplitVotes?: boolean
+  readonly avoidSplitVotes?: boolean
   /**
    * The host could not apply the snapshot at which its empty log begins, and never acknowledged it. Until a snapshot at that index or later
    * arrives, the node requests one instead of accepting entries. It votes, but does not campaign. (raft-rs: `request_snapshot`.) Default: false.
@@ -114,11 +114,11 @@ export function sanitizeRaftOptions(options: RaftOptions, logger: RaftLogger = s
     checkQuorum: options.checkQuorum ?? false,
     preVote: options.preVote ?? false,
     reads: options.reads ?? 'safe',
-    stepsDownOnRemoval: options.stepsDownOnRemoval ?? false,
-    skipsConfChangeChecks: options.skipsConfChangeChecks ?? false,
-    reportsCommit: options.reportsCommit ?? false,
-    tellsCommitLater: options.tellsCommitLater ?? false,
-    avoidsSplitVotes: options.avoidsSplitVotes ?? false,
+    stepDownOnRemoval: options.stepDownOnRemoval ?? false,
+    disableConfChangeValidation: options.disableConfChangeValidation ?? false,
+    reportCommit: options.reportCommit ?? false,
+    skipBroadcastCommit: options.skipBroadcastCommit ?? false,
+    avoidSplitVotes: options.avoidSplitVotes ?? false,
     needsSnapshot: options.needsSnapshot ?? false,
     logger,
   }
@@ -127,7 +127,7 @@ export function sanitizeRaftOptions(options: RaftOptions, logger: RaftLogger = s
   assert(sanitized.electionTicks > sanitized.heartbeatTicks, 'electionTicks is greater than heartbeatTicks')
   assert(sanitized.maxInflightCount > 0, 'maxInflightCount is greater than 0')
   assert(sanitized.maxInflightBytes > 0, 'maxInflightBytes is greater than 0')
-  assert(!sanitized.avoidsSplitVotes || sanitized.preVote, 'avoidsSplitVotes needs preVote')
+  assert(!sanitized.avoidSplitVotes || sanitized.preVote, 'avoidSplitVotes needs preVote')
   assert(sanitized.reads === 'safe' || sanitized.checkQuorum, 'lease reads need checkQuorum')
   return sanitized
 }
@@ -151,10 +151,10 @@ export const raftOptionsCheck = is.object<RaftOptions>({
   checkQuorum: is.optional(is.boolean),
   preVote: is.optional(is.boolean),
   reads: is.optional(is.oneOf('lease', 'safe')),
-  stepsDownOnRemoval: is.optional(is.boolean),
-  skipsConfChangeChecks: is.optional(is.boolean),
-  reportsCommit: is.optional(is.boolean),
-  tellsCommitLater: is.optional(is.boolean),
-  avoidsSplitVotes: is.optional(is.boolean),
+  stepDownOnRemoval: is.optional(is.boolean),
+  disableConfChangeValidation: is.optional(is.boolean),
+  reportCommit: is.optional(is.boolean),
+  skipBroadcastCommit: is.optional(is.boolean),
+  avoidSplitVotes: is.optional(is.boolean),
   needsSnapshot: is.optional(is.boolean),
 })

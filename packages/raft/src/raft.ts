@@ -2,8 +2,8 @@ import { assert, type LogIndex } from '@stratakv/core'
 import { stepCandidate } from './candidate.ts'
 import type { ConfChange } from './conf-change.ts'
 import type { ConfState } from './conf-state.ts'
-import { idText, membershipText, messageName } from './describe.ts'
-import { answerCandidate, isForced, repeatPreVote, startElection, voteText } from './election.ts'
+import { formatId, formatMembership, messageName } from './describe.ts'
+import { formatVote, handleVoteRequest, isForced, resendPreVote, startElection } from './election.ts'
 import type { Entry } from './entry.ts'
 import { entriesBytes, payloadBytes } from './entry-bytes.ts'
 import { RaftProposalDroppedError } from './errors.ts'
@@ -38,7 +38,7 @@ export class Raft {
     if (core.options.applied !== undefined && core.options.applied > 0) log.appliedTo(core.options.applied, 0)
     core.becomeFollower(core.term, 0)
     core.info(() => {
-      const peers = votersOf(core.voters).map(idText).join(',')
+      const peers = votersOf(core.voters).map(formatId).join(',')
       return `newRaft ${core.name} [peers: [${peers}], term: ${core.term}, commit: ${log.committed}, applied: ${log.applied}, lastindex: ${log.lastIndex}, lastterm: ${log.lastTerm}]`
     })
   }
@@ -49,7 +49,7 @@ export class Raft {
     core.electionElapsed++
     if (core.role !== 'leader') {
       if (core.electionElapsed < core.electionTimeout || !core.isPromotable) {
-        if (core.role === 'pre-candidate') repeatPreVote(core)
+        if (core.role === 'pre-candidate') resendPreVote(core)
         return
       }
       core.electionElapsed = 0
@@ -63,23 +63,23 @@ export class Raft {
       // Abort a leader transfer that takes longer than an election timeout, so that the leader accepts proposals
       // again.
       core.transferee = 0
-      if (!this.#leads) return
+      if (!this.#isLeader) return
     }
     if (core.heartbeatElapsed < core.options.heartbeatTicks) return
     core.heartbeatElapsed = 0
     this.step(newLocalMessage('beat', core.id))
   }
 
-  get #leads(): boolean {
+  get #isLeader(): boolean {
     return this.core.role === 'leader'
   }
 
   /** @throws RaftProposalDroppedError */
   step(message: Message): void {
     const { core } = this
-    if (message.term > core.term && !this.#meetsHigherTerm(message)) return
+    if (message.term > core.term && !this.#handleHigherTerm(message)) return
     if (message.term < core.term && message.term > 0) {
-      this.#answerLowerTerm(message)
+      this.#handleLowerTerm(message)
       return
     }
     switch (message.type) {
@@ -95,7 +95,7 @@ export class Raft {
         return
       case 'vote':
       case 'pre-vote':
-        answerCandidate(core, message)
+        handleVoteRequest(core, message)
         return
     }
     if (core.role === 'leader') stepLeader(core, message)
@@ -136,12 +136,12 @@ export class Raft {
       // rejects it.
       propose(core, [{ type: 'conf-change-v2', data: new Uint8Array(0), context: new Uint8Array(0) }])
       core.info(() => {
-        return `initiating automatic transition out of joint configuration ${membershipText(membership)}`
+        return `initiating automatic transition out of joint configuration ${formatMembership(membership)}`
       })
     } catch (error) {
       if (!(error instanceof RaftProposalDroppedError)) throw error
       core.debug(() => {
-        return `not initiating automatic transition out of joint configuration ${membershipText(membership)}: ${error.message}`
+        return `not initiating automatic transition out of joint configuration ${formatMembership(membership)}: ${error.message}`
       })
     }
   }
@@ -150,31 +150,31 @@ export class Raft {
    * Handles a message with a higher term, which usually makes this node a follower in that term. Returns false when the
    * message must be ignored.
    */
-  #meetsHigherTerm(message: Message): boolean {
+  #handleHigherTerm(message: Message): boolean {
     const { core } = this
     const { type, term, from, reject } = message
-    const isCandidacy = type === 'vote' || type === 'pre-vote'
+    const isVoteRequest = type === 'vote' || type === 'pre-vote'
     const { electionElapsed, options } = core
-    const isLeased = options.checkQuorum && core.leader !== 0 && electionElapsed < options.electionTicks
-    if (isCandidacy && isLeased && !isForced(message)) {
+    const isInLease = options.checkQuorum && core.leader !== 0 && electionElapsed < options.electionTicks
+    if (isVoteRequest && isInLease && !isForced(message)) {
       // This node has a live leader. A node that was partitioned and returns with a higher term must not depose it.
       core.info(() => {
         const left = options.electionTicks - electionElapsed
-        return `${voteText(core, message, 'ignored')}: lease is not expired (remaining ticks: ${left})`
+        return `${formatVote(core, message, 'ignored')}: lease is not expired (remaining ticks: ${left})`
       })
       return false
     }
     // The term of a pre-vote may never begin, so this node does not adopt it.
     if (type === 'pre-vote' || (type === 'pre-vote-response' && !reject)) return true
     core.info(() => {
-      return `${core.name} [term: ${core.term}] received a ${messageName(type)} message with higher term from ${idText(from)} [term: ${term}]`
+      return `${core.name} [term: ${core.term}] received a ${messageName(type)} message with higher term from ${formatId(from)} [term: ${term}]`
     })
-    const isLeaders = type === 'append' || type === 'heartbeat' || type === 'snapshot'
-    core.becomeFollower(term, isLeaders ? from : 0)
+    const isFromLeader = type === 'append' || type === 'heartbeat' || type === 'snapshot'
+    core.becomeFollower(term, isFromLeader ? from : 0)
     return true
   }
 
-  #answerLowerTerm(message: Message): void {
+  #handleLowerTerm(message: Message): void {
     const { core } = this
     const { type, term, from, index, snapshot } = message
     const { checkQuorum, preVote } = core.options
@@ -183,7 +183,7 @@ export class Raft {
       // campaigns. The response carries the new term and makes it step down.
       core.send('append-response', from)
     } else if (type === 'pre-vote') {
-      core.info(() => voteText(core, message, 'rejected'))
+      core.info(() => formatVote(core, message, 'rejected'))
       core.send('pre-vote-response', from, { term: core.term, reject: true })
     } else if (type === 'storage-append-response') {
       // Entries that were written in an older term may have been replaced since by others that are not durable. Only the snapshot counts.
@@ -195,7 +195,7 @@ export class Raft {
       if (snapshot !== undefined) this.appliedSnapshot(snapshot.index)
     } else {
       core.info(() => {
-        return `${core.name} [term: ${core.term}] ignored a ${messageName(type)} message with lower term from ${idText(from)} [term: ${term}]`
+        return `${core.name} [term: ${core.term}] ignored a ${messageName(type)} message with lower term from ${formatId(from)} [term: ${term}]`
       })
     }
   }

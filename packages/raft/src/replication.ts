@@ -1,6 +1,6 @@
 import type { LogIndex } from '@stratakv/core'
 import type { NodeId } from './conf-state.ts'
-import { idText, progressText } from './describe.ts'
+import { formatId, formatProgress } from './describe.ts'
 import { payloadBytes } from './entry-bytes.ts'
 import type { Snapshot } from './message.ts'
 import type { Progress } from './progress/progress.ts'
@@ -41,7 +41,7 @@ export function broadcastAppend(core: RaftCore): void {
 /** Sends the new commit index to all members, except those that will receive it with a later append. */
 export function broadcastCommit(core: RaftCore): void {
   for (const id of core.memberIds) {
-    if (id !== core.id && !hearsCommitLater(core, core.progress(id)!)) sendAppend(core, id, true)
+    if (id !== core.id && !canDeferCommit(core, core.progress(id)!)) sendAppend(core, id, true)
   }
 }
 
@@ -49,14 +49,14 @@ export function broadcastCommit(core: RaftCore): void {
  * True if a new commit index needs no message of its own: either the follower still has entries to acknowledge, which
  * triggers this check again, or it knows of every urgent commit.
  */
-export function hearsCommitLater({ options, log, urgentIndex }: RaftCore, progress: Progress): boolean {
-  if (!options.tellsCommitLater || progress.state !== 'replicate') return false
+export function canDeferCommit({ options, log, urgentIndex }: RaftCore, progress: Progress): boolean {
+  if (!options.skipBroadcastCommit || progress.state !== 'replicate') return false
   return progress.match < log.lastIndex || progress.sentCommit >= urgentIndex
 }
 
 /** Broadcasts the commit index as soon as the entry at `index` is committed, or now if it already is. */
-export function tellCommitOf(core: RaftCore, index: LogIndex): void {
-  if (!core.options.tellsCommitLater || index <= core.urgentIndex) return
+export function expediteCommit(core: RaftCore, index: LogIndex): void {
+  if (!core.options.skipBroadcastCommit || index <= core.urgentIndex) return
   core.urgentIndex = index
   if (core.log.committed >= index) broadcastCommit(core)
 }
@@ -77,7 +77,7 @@ export function sendHeartbeat(core: RaftCore, to: NodeId): void {
 /** Returns whether a snapshot was sent. */
 export function sendSnapshot(core: RaftCore, to: NodeId, progress: Progress): boolean {
   if (!progress.isRecentlyActive) {
-    core.debug(() => `ignore sending snapshot to ${idText(to)} since it is not recently active`)
+    core.debug(() => `ignore sending snapshot to ${formatId(to)} since it is not recently active`)
     return false
   }
   const { log } = core
@@ -87,16 +87,16 @@ export function sendSnapshot(core: RaftCore, to: NodeId, progress: Progress): bo
   } catch (error) {
     if (!(error instanceof RaftSnapshotUnavailableError)) throw error
     core.debug(() => {
-      return `${core.name} failed to send snapshot to ${idText(to)} because snapshot is temporarily unavailable`
+      return `${core.name} failed to send snapshot to ${formatId(to)} because snapshot is temporarily unavailable`
     })
     return false
   }
   const { index, term } = snapshot
   core.debug(() => {
-    return `${core.name} [firstindex: ${log.firstIndex}, commit: ${log.committed}] sent snapshot[index: ${index}, term: ${term}] to ${idText(to)} [${progressText(progress)}]`
+    return `${core.name} [firstindex: ${log.firstIndex}, commit: ${log.committed}] sent snapshot[index: ${index}, term: ${term}] to ${formatId(to)} [${formatProgress(progress)}]`
   })
   progress.becomeSnapshot(index)
-  core.debug(() => `${core.name} paused sending replication messages to ${idText(to)} [${progressText(progress)}]`)
+  core.debug(() => `${core.name} paused sending replication messages to ${formatId(to)} [${formatProgress(progress)}]`)
   core.send('snapshot', to, { snapshot })
   return true
 }

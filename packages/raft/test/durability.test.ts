@@ -1,5 +1,5 @@
 import { seededRandom } from '@stratakv/core'
-import { type ConfChangeCodec, MemoryRaftStorage, ReadyNumbersNode, SyncNode } from '@stratakv/raft'
+import { AsyncReadyNode, type ConfChangeCodec, MemoryRaftStorage, SyncNode } from '@stratakv/raft'
 import { describe, expect, it } from 'vitest'
 import { text } from './group.ts'
 
@@ -43,7 +43,7 @@ describe('durability across a crash', () => {
 
   it('holds back vote requests until their term and log are durable', () => {
     const storage = new MemoryRaftStorage({ index: 1, term: 1, confState: confStateOf(1, 2, 3), data: noBytes })
-    const node = new ReadyNumbersNode({ storage, confChanges: noConfChanges, random: seededRandom(1) }, options)
+    const node = new AsyncReadyNode({ storage, confChanges: noConfChanges, random: seededRandom(1) }, options)
     node.campaign()
     const { messages, persistedMessages } = node.ready()
     expect(messages).toEqual([])

@@ -1,4 +1,4 @@
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { Inflights, Progress } from '@stratakv/raft'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -8,30 +8,30 @@ const seedCount = 100
 describe('the in-flight window', () => {
   it('matches a list model: it fills by count or bytes, and frees the oldest first', async () => {
     await forSeeds(seedCount, (_seed, random) => {
-      const maxCount = 1 + below(random, 600)
-      const maxBytes = below(random, 2) === 0 ? Number.POSITIVE_INFINITY : 1 + below(random, 5000)
+      const maxCount = 1 + randomBelow(random, 600)
+      const maxBytes = randomBelow(random, 2) === 0 ? Number.POSITIVE_INFINITY : 1 + randomBelow(random, 5000)
       let window = new Inflights(maxCount, maxBytes)
-      let twin: { readonly index: number; readonly bytes: number }[] = []
+      let model: { readonly index: number; readonly bytes: number }[] = []
       let lastIndex = 0
       for (let step = 0; step < 1500; step++) {
-        const what = below(random, 40)
+        const what = randomBelow(random, 40)
         if (what === 0) {
           window.clear()
-          twin = []
+          model = []
         } else if (what === 1) window = window.copy()
         else if (what < 8) {
-          const index = Math.max(0, lastIndex - below(random, 1 + 2 * twin.length))
+          const index = Math.max(0, lastIndex - randomBelow(random, 1 + 2 * model.length))
           window.freeTo(index)
-          twin = twin.filter((append) => append.index > index)
+          model = model.filter((append) => append.index > index)
         } else if (!window.isFull) {
-          lastIndex += below(random, 3)
-          const bytes = below(random, 40)
+          lastIndex += randomBelow(random, 3)
+          const bytes = randomBelow(random, 40)
           window.add(lastIndex, bytes)
-          twin.push({ index: lastIndex, bytes })
+          model.push({ index: lastIndex, bytes })
         }
-        const bytes = twin.reduce((sum, append) => sum + append.bytes, 0)
-        expect(window.count).toBe(twin.length)
-        expect(window.isFull).toBe(twin.length >= maxCount || bytes >= maxBytes)
+        const bytes = model.reduce((sum, append) => sum + append.bytes, 0)
+        expect(window.count).toBe(model.length)
+        expect(window.isFull).toBe(model.length >= maxCount || bytes >= maxBytes)
       }
     })
   })
@@ -53,10 +53,10 @@ describe("a follower's Progress", () => {
   /** The follower agrees with the leader's log up to `same`. Its responses arrive late, twice, or never. */
   it('finds where the logs diverge and replicates from there, despite lost and duplicated messages', async () => {
     await forSeeds(seedCount, (_seed, random) => {
-      const leaderLast = 1 + below(random, 60)
-      const same = below(random, leaderLast + 1)
+      const leaderLast = 1 + randomBelow(random, 60)
+      const same = randomBelow(random, leaderLast + 1)
       let followerLast = same
-      const maxCount = 1 + below(random, 4)
+      const maxCount = 1 + randomBelow(random, 4)
       const progress = new Progress({
         match: 0,
         next: leaderLast + 1,
@@ -64,29 +64,29 @@ describe("a follower's Progress", () => {
         isLearner: false,
         inflights: new Inflights(maxCount),
       })
-      const answers: { readonly isTaken: boolean; readonly index: number; readonly hint: number }[] = []
+      const responses: { readonly isAccepted: boolean; readonly index: number; readonly hint: number }[] = []
       const send = (isLost: boolean) => {
         if (progress.isPaused) return
         const prevIndex = progress.next - 1
         const isFull = progress.state === 'replicate' && progress.inflights.isFull
-        const count = isFull ? 0 : Math.min(below(random, 4), leaderLast - prevIndex)
+        const count = isFull ? 0 : Math.min(randomBelow(random, 4), leaderLast - prevIndex)
         progress.entriesSent(count, count)
         expect(progress.inflights.count).toBeLessThanOrEqual(maxCount)
         if (isLost) return
         // The follower's log matches up to `followerLast`.
-        if (prevIndex > followerLast) answers.push({ isTaken: false, index: prevIndex, hint: followerLast })
+        if (prevIndex > followerLast) responses.push({ isAccepted: false, index: prevIndex, hint: followerLast })
         else {
           followerLast = Math.max(followerLast, prevIndex + count)
-          answers.push({ isTaken: true, index: prevIndex + count, hint: 0 })
+          responses.push({ isAccepted: true, index: prevIndex + count, hint: 0 })
         }
       }
-      const answer = () => {
-        if (answers.length === 0) return
-        const at = below(random, answers.length)
-        const { isTaken, index, hint } = answers[at]!
-        if (below(random, 4) > 0) answers.splice(at, 1)
+      const respond = () => {
+        if (responses.length === 0) return
+        const at = randomBelow(random, responses.length)
+        const { isAccepted, index, hint } = responses[at]!
+        if (randomBelow(random, 4) > 0) responses.splice(at, 1)
         const before = progress.match
-        if (!isTaken) {
+        if (!isAccepted) {
           if (progress.reject(index, hint) && progress.state === 'replicate') progress.becomeProbe()
         } else if (progress.acknowledge(index) || (progress.match === index && progress.state === 'probe')) {
           if (progress.state === 'probe') progress.becomeReplicate()
@@ -95,17 +95,17 @@ describe("a follower's Progress", () => {
         expect(progress.match).toBeGreaterThanOrEqual(before)
       }
       for (let step = 0; step < 300; step++) {
-        const what = below(random, 12)
+        const what = randomBelow(random, 12)
         if (what === 0 && progress.state === 'replicate') progress.becomeProbe()
         else if (what < 6) send(what === 1)
-        else answer()
+        else respond()
         expect(progress.match).toBeLessThan(progress.next)
         expect(progress.match).toBeLessThanOrEqual(followerLast)
         expect(progress.next).toBeLessThanOrEqual(leaderLast + 1)
       }
       // No more messages are lost. Each heartbeat response lets one more append through.
       for (let step = 0; step < 300 && progress.match < leaderLast; step++) {
-        while (answers.length > 0) answer()
+        while (responses.length > 0) respond()
         progress.isFlowPaused = false
         if (progress.state === 'replicate' && progress.inflights.isFull) progress.becomeProbe()
         send(false)

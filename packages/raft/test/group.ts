@@ -27,7 +27,7 @@ interface Member {
 export class Group {
   readonly members = new Map<number, Member>()
   readonly sent: Message[] = []
-  readonly away = new Set<number>()
+  readonly isolated = new Set<number>()
   /** Messages to these nodes wait in `held` until the test delivers them. */
   readonly slow = new Set<number>()
   readonly held: Message[] = []
@@ -62,11 +62,11 @@ export class Group {
 
   /** Delivers messages until no node has anything left to do. */
   run(): void {
-    for (let hasMoved = true; hasMoved; ) {
-      hasMoved = false
+    for (let madeProgress = true; madeProgress; ) {
+      madeProgress = false
       for (const [id, { node, storage, applied }] of this.members) {
         while (node.hasReady) {
-          hasMoved = true
+          madeProgress = true
           const ready = node.ready()
           if (ready.hardState !== undefined) storage.setHardState(ready.hardState)
           storage.append(ready.entries)
@@ -75,7 +75,8 @@ export class Group {
           for (const message of ready.messages) {
             this.sent.push(message)
             if (this.slow.has(message.to)) this.held.push(message)
-            else if (!this.away.has(id) && !this.away.has(message.to)) this.members.get(message.to)!.node.step(message)
+            else if (!this.isolated.has(id) && !this.isolated.has(message.to))
+              this.members.get(message.to)!.node.step(message)
           }
           node.advance()
         }

@@ -14,7 +14,7 @@ export const jsonConfChanges: ConfChangeCodec = {
   },
 }
 
-export function confChange(transition: ConfChangeTransition, ...changes: readonly ConfChangeSingle[]): ConfChange {
+function confChange(transition: ConfChangeTransition, ...changes: readonly ConfChangeSingle[]): ConfChange {
   return { transition, changes, context: noBytes }
 }
 

@@ -1,4 +1,4 @@
-import { below, type Random } from '@stratakv/core'
+import { type Random, randomBelow } from '@stratakv/core'
 import { type Entry, entryBytes, MemoryRaftStorage, type Snapshot, silentLogger } from '@stratakv/raft'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -8,7 +8,7 @@ import { RaftLog } from '../src/log/raft-log.ts'
 const seedCount = 100
 const stepCount = 80
 const noBytes = new Uint8Array(0)
-const nobody = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
+const noMembers = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
 
 /** Entries and a snapshot that the log has handed out to be written. */
 interface Write {
@@ -17,7 +17,7 @@ interface Write {
 }
 
 /** A simple model of the log: one list, and how far it is durable, handed out, committed and applied. */
-class Twin {
+class Model {
   prev = { index: 0, term: 0 }
   entries: Entry[] = []
   durable = 0
@@ -68,7 +68,7 @@ class Run {
     logger: silentLogger,
     maxApplyingBytes: Number.POSITIVE_INFINITY,
   })
-  readonly #twin = new Twin()
+  readonly #model = new Model()
   readonly #writes: Write[] = []
   readonly #mayApplyUnstable: boolean
   #term = 1
@@ -83,7 +83,7 @@ class Run {
       () => this.#propose(),
       () => this.#takeFromLeader(),
       () => this.#takeFromLeader(),
-      () => this.#refuse(),
+      () => this.#appendMismatched(),
       () => this.#handOut(),
       () => this.#write(),
       () => this.#write(),
@@ -98,44 +98,44 @@ class Run {
 
   #propose(): void {
     this.#term += this.#below(2)
-    const entries = this.#newEntries(this.#twin.lastIndex + 1, 1 + this.#below(3))
+    const entries = this.#newEntries(this.#model.lastIndex + 1, 1 + this.#below(3))
     this.#log.append(entries)
-    this.#twin.append(entries)
+    this.#model.append(entries)
   }
 
   /** Appends entries from a leader whose log agrees with this one beyond the commit index and may differ after that. */
   #takeFromLeader(): void {
-    const twin = this.#twin
-    const prevIndex = this.#from(Math.max(twin.prev.index, twin.committed - 2), twin.lastIndex)
-    const partAt = this.#from(Math.max(prevIndex, twin.committed) + 1, twin.lastIndex + 1)
-    const known = twin.between(prevIndex + 1, partAt)
+    const model = this.#model
+    const prevIndex = this.#from(Math.max(model.prev.index, model.committed - 2), model.lastIndex)
+    const partAt = this.#from(Math.max(prevIndex, model.committed) + 1, model.lastIndex + 1)
+    const known = model.between(prevIndex + 1, partAt)
     const newCount = this.#below(4)
     if (newCount > 0) this.#term++
     const entries = [...known, ...this.#newEntries(partAt, newCount)]
     const last = prevIndex + entries.length
     const commit = this.#below(last + 3)
-    const prevTerm = twin.term(prevIndex)!
+    const prevTerm = model.term(prevIndex)!
     expect(this.#log.appendSlice({ prevIndex, prevTerm, entries }, commit)).toBe(last)
-    if (newCount > 0) twin.append(entries.slice(known.length))
-    twin.committed = Math.max(twin.committed, Math.min(commit, last))
+    if (newCount > 0) model.append(entries.slice(known.length))
+    model.committed = Math.max(model.committed, Math.min(commit, last))
   }
 
-  #refuse(): void {
-    const prevIndex = this.#from(this.#twin.prev.index, this.#twin.lastIndex + 2)
+  #appendMismatched(): void {
+    const prevIndex = this.#from(this.#model.prev.index, this.#model.lastIndex + 2)
     const entries = this.#newEntries(prevIndex + 1, 1)
     expect(this.#log.appendSlice({ prevIndex, prevTerm: this.#term + 1, entries }, prevIndex)).toBeUndefined()
   }
 
   #handOut(): void {
     const { unstable } = this.#log
-    const twin = this.#twin
+    const model = this.#model
     const entries = unstable.nextEntries()
     const snapshot = unstable.nextSnapshot
-    expect(entries).toEqual(twin.between(twin.handed + 1, twin.lastIndex + 1))
-    expect(snapshot).toBe(twin.isSnapshotHanded ? undefined : twin.snapshot)
+    expect(entries).toEqual(model.between(model.handed + 1, model.lastIndex + 1))
+    expect(snapshot).toBe(model.isSnapshotHanded ? undefined : model.snapshot)
     unstable.accept()
-    twin.handed = twin.lastIndex
-    twin.isSnapshotHanded = twin.snapshot !== undefined
+    model.handed = model.lastIndex
+    model.isSnapshotHanded = model.snapshot !== undefined
     if (entries.length > 0 || snapshot !== undefined) this.#writes.push({ snapshot, entries })
   }
 
@@ -150,84 +150,84 @@ class Run {
     if (snapshot !== undefined) {
       this.#log.unstable.stableSnapshotTo(snapshot.index)
       // A newer one may be in flight.
-      if (snapshot.index > this.#twin.applied) {
+      if (snapshot.index > this.#model.applied) {
         this.#log.appliedTo(snapshot.index, 0)
-        this.#twin.applied = snapshot.index
-        this.#twin.applying = Math.max(this.#twin.applying, snapshot.index)
+        this.#model.applied = snapshot.index
+        this.#model.applying = Math.max(this.#model.applying, snapshot.index)
       }
     }
-    this.#twin.written(write)
+    this.#model.written(write)
   }
 
   #commit(): void {
-    const to = this.#from(this.#twin.prev.index, this.#twin.lastIndex)
+    const to = this.#from(this.#model.prev.index, this.#model.lastIndex)
     this.#log.commitTo(to)
-    this.#twin.committed = Math.max(this.#twin.committed, to)
+    this.#model.committed = Math.max(this.#model.committed, to)
   }
 
   #apply(): void {
-    const twin = this.#twin
-    const to = this.#mayApplyUnstable ? twin.committed : Math.min(twin.committed, twin.durable)
-    const expected = twin.snapshot === undefined ? twin.between(twin.applying + 1, to + 1) : []
+    const model = this.#model
+    const to = this.#mayApplyUnstable ? model.committed : Math.min(model.committed, model.durable)
+    const expected = model.snapshot === undefined ? model.between(model.applying + 1, to + 1) : []
     const next = this.#log.nextCommitted(this.#mayApplyUnstable)
     expect(next).toEqual(expected)
     const last = next.at(-1)
     if (last !== undefined) {
       this.#log.acceptApplying(last.index, 0, this.#mayApplyUnstable)
-      twin.applying = last.index
+      model.applying = last.index
     }
-    if (twin.snapshot !== undefined) return
-    twin.applied = this.#from(twin.applied, twin.applying)
-    this.#log.appliedTo(twin.applied, 0)
+    if (model.snapshot !== undefined) return
+    model.applied = this.#from(model.applied, model.applying)
+    this.#log.appliedTo(model.applied, 0)
   }
 
   #compact(): void {
-    const twin = this.#twin
-    const to = Math.min(twin.applied, twin.durable, this.#storage.lastIndex())
-    if (twin.snapshot !== undefined || to <= twin.prev.index) return
-    const index = this.#from(twin.prev.index + 1, to)
+    const model = this.#model
+    const to = Math.min(model.applied, model.durable, this.#storage.lastIndex())
+    if (model.snapshot !== undefined || to <= model.prev.index) return
+    const index = this.#from(model.prev.index + 1, to)
     this.#storage.compact(index)
-    twin.prev = { index, term: twin.term(index)! }
-    twin.entries = twin.between(index + 1, twin.lastIndex + 1)
+    model.prev = { index, term: model.term(index)! }
+    model.entries = model.between(index + 1, model.lastIndex + 1)
   }
 
   #restore(): void {
-    const twin = this.#twin
-    const index = twin.committed + 1 + this.#below(5)
+    const model = this.#model
+    const index = model.committed + 1 + this.#below(5)
     this.#term++
-    const snapshot = { index, term: this.#term, confState: nobody, data: noBytes }
+    const snapshot = { index, term: this.#term, confState: noMembers, data: noBytes }
     this.#log.restore(snapshot)
-    twin.prev = { index, term: this.#term }
-    twin.entries = []
-    Object.assign(twin, { durable: index, handed: index, committed: index, snapshot, isSnapshotHanded: false })
+    model.prev = { index, term: this.#term }
+    model.entries = []
+    Object.assign(model, { durable: index, handed: index, committed: index, snapshot, isSnapshotHanded: false })
   }
 
   #compare(): void {
-    const [log, twin] = [this.#log, this.#twin]
+    const [log, model] = [this.#log, this.#model]
     const { firstIndex, lastIndex, committed, applied, applying } = log
     expect({ firstIndex, lastIndex, committed, applied, applying }).toEqual({
-      firstIndex: twin.prev.index + 1,
-      lastIndex: twin.lastIndex,
-      committed: twin.committed,
-      applied: twin.applied,
-      applying: twin.applying,
+      firstIndex: model.prev.index + 1,
+      lastIndex: model.lastIndex,
+      committed: model.committed,
+      applied: model.applied,
+      applying: model.applying,
     })
-    expect(log.unstable.offset).toBe(twin.durable + 1)
-    for (let index = Math.max(0, twin.prev.index - 2); index <= twin.lastIndex + 2; index++) {
-      expect(log.termOrZero(index)).toBe(twin.term(index) ?? 0)
+    expect(log.unstable.offset).toBe(model.durable + 1)
+    for (let index = Math.max(0, model.prev.index - 2); index <= model.lastIndex + 2; index++) {
+      expect(log.termOrZero(index)).toBe(model.term(index) ?? 0)
     }
-    const from = this.#from(twin.prev.index + 1, twin.lastIndex + 1)
-    const to = this.#from(from, twin.lastIndex + 1)
+    const from = this.#from(model.prev.index + 1, model.lastIndex + 1)
+    const to = this.#from(from, model.lastIndex + 1)
     const maxBytes = [0, 30, 100, Number.POSITIVE_INFINITY][this.#below(4)]!
-    expect(log.slice(from, to, maxBytes)).toEqual(fitting(twin.between(from, to), maxBytes))
-    const at = this.#from(twin.prev.index, twin.lastIndex)
+    expect(log.slice(from, to, maxBytes)).toEqual(fitting(model.between(from, to), maxBytes))
+    const at = this.#from(model.prev.index, model.lastIndex)
     const term = this.#below(this.#term + 2)
-    const agreeing = [...twin.entries.map(({ index }) => index), twin.prev.index].filter(
-      (index) => index <= at && twin.term(index)! <= term && twin.term(index) !== 0,
+    const agreeing = [...model.entries.map(({ index }) => index), model.prev.index].filter(
+      (index) => index <= at && model.term(index)! <= term && model.term(index) !== 0,
     )
     if (agreeing.length > 0) expect(log.findConflictByTerm(at, term).index).toBe(Math.max(...agreeing))
-    const lastTerm = twin.term(twin.lastIndex)!
-    expect(log.isUpToDate(at, term)).toBe(term > lastTerm || (term === lastTerm && at >= twin.lastIndex))
+    const lastTerm = model.term(model.lastIndex)!
+    expect(log.isUpToDate(at, term)).toBe(term > lastTerm || (term === lastTerm && at >= model.lastIndex))
   }
 
   #newEntries(from: number, count: number): Entry[] {
@@ -243,7 +243,7 @@ class Run {
   }
 
   #below(bound: number): number {
-    return below(this.#random, bound)
+    return randomBelow(this.#random, bound)
   }
 }
 

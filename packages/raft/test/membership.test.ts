@@ -1,4 +1,4 @@
-import { below, type Random } from '@stratakv/core'
+import { type Random, randomBelow } from '@stratakv/core'
 import {
   type ConfChangeSingle,
   type ConfState,
@@ -15,7 +15,7 @@ import { describe, expect, it } from 'vitest'
 const seedCount = 400
 
 /** A simple model of a membership. In a joint configuration `outgoing` has the voters from before the change. */
-interface Twin {
+interface Model {
   readonly roles: ReadonlyMap<number, 'voter' | 'learner'>
   readonly outgoing: readonly number[]
   readonly autoLeave: boolean
@@ -25,17 +25,17 @@ type Step =
   | { readonly type: 'simple' | 'leave'; readonly changes: readonly ConfChangeSingle[] }
   | { readonly type: 'enter'; readonly changes: readonly ConfChangeSingle[]; readonly autoLeave: boolean }
 
-function votersOf({ roles }: Pick<Twin, 'roles'>): number[] {
+function votersOf({ roles }: Pick<Model, 'roles'>): number[] {
   return [...roles.keys()].filter((id) => roles.get(id) === 'voter').sort((left, right) => left - right)
 }
 
 /** The membership after a step, or undefined when the step must be rejected. */
-function changed(twin: Twin, step: Step): Twin | undefined {
-  const isJoint = twin.outgoing.length > 0
-  if (step.type === 'leave') return isJoint ? { ...twin, outgoing: [], autoLeave: false } : undefined
-  const before = votersOf(twin)
+function changed(model: Model, step: Step): Model | undefined {
+  const isJoint = model.outgoing.length > 0
+  if (step.type === 'leave') return isJoint ? { ...model, outgoing: [], autoLeave: false } : undefined
+  const before = votersOf(model)
   if (isJoint || (step.type === 'enter' && before.length === 0)) return undefined
-  const roles = new Map(twin.roles)
+  const roles = new Map(model.roles)
   for (const { type, nodeId } of step.changes) {
     if (nodeId === 0) continue
     if (type === 'remove-node') roles.delete(nodeId)
@@ -48,26 +48,26 @@ function changed(twin: Twin, step: Step): Twin | undefined {
   return moved.length > 1 ? undefined : { roles, outgoing: [], autoLeave: false }
 }
 
-function stateOf(twin: Twin): ConfState {
-  const learners = [...twin.roles.keys()].filter((id) => twin.roles.get(id) === 'learner')
+function stateOf(model: Model): ConfState {
+  const learners = [...model.roles.keys()].filter((id) => model.roles.get(id) === 'learner')
   learners.sort((left, right) => left - right)
   return {
-    voters: votersOf(twin),
-    learners: learners.filter((id) => !twin.outgoing.includes(id)),
-    votersOutgoing: twin.outgoing,
-    learnersNext: learners.filter((id) => twin.outgoing.includes(id)),
-    autoLeave: twin.autoLeave,
+    voters: votersOf(model),
+    learners: learners.filter((id) => !model.outgoing.includes(id)),
+    votersOutgoing: model.outgoing,
+    learnersNext: learners.filter((id) => model.outgoing.includes(id)),
+    autoLeave: model.autoLeave,
   }
 }
 
 function someStep(random: Random): Step {
   const types = ['add-node', 'add-learner-node', 'remove-node'] as const
-  const changes = Array.from({ length: below(random, 4) }, (): ConfChangeSingle => {
-    return { type: types[below(random, 3)]!, nodeId: below(random, 6) }
+  const changes = Array.from({ length: randomBelow(random, 4) }, (): ConfChangeSingle => {
+    return { type: types[randomBelow(random, 3)]!, nodeId: randomBelow(random, 6) }
   })
-  const what = below(random, 4)
+  const what = randomBelow(random, 4)
   if (what === 0) return { type: 'leave', changes: [] }
-  return what === 1 ? { type: 'enter', changes, autoLeave: below(random, 2) === 0 } : { type: 'simple', changes }
+  return what === 1 ? { type: 'enter', changes, autoLeave: randomBelow(random, 2) === 0 } : { type: 'simple', changes }
 }
 
 function changedBy(changer: MembershipChanger, members: Members, step: Step): Members | undefined {
@@ -91,12 +91,12 @@ describe('random membership changes', () => {
     await forSeeds(seedCount, (_seed, random) => {
       const changer = new MembershipChanger({ lastIndex: 10, maxInflightCount: 4, maxInflightBytes: 1000 })
       let members: Members = { membership: noMembership, progress: new Map() }
-      let twin: Twin = { roles: new Map(), outgoing: [], autoLeave: false }
+      let model: Model = { roles: new Map(), outgoing: [], autoLeave: false }
       for (let count = 0; count < 20; count++) {
         const step = someStep(random)
         const next = changedBy(changer, members, step)
-        const expected = changed(twin, step)
-        expect(next === undefined, JSON.stringify({ step, state: stateOf(twin) })).toBe(expected === undefined)
+        const expected = changed(model, step)
+        expect(next === undefined, JSON.stringify({ step, state: stateOf(model) })).toBe(expected === undefined)
         if (next === undefined || expected === undefined) continue
         const state = stateOf(expected)
         expect(confStateOf(next.membership)).toEqual(state)
@@ -104,7 +104,7 @@ describe('random membership changes', () => {
         expect(new Set(next.progress.keys())).toEqual(known)
         expect(confStateOf(changer.restore(state).membership)).toEqual(state)
         members = next
-        twin = expected
+        model = expected
       }
     })
   })

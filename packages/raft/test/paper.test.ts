@@ -15,8 +15,8 @@ const words = (group: Group, id: number) =>
     .map(({ data }) => new TextDecoder().decode(data))
 
 /** Steps a message into the node and returns its responses. All other nodes are isolated. */
-function answersOf(group: Group, message: Message): Message[] {
-  for (const id of group.members.keys()) if (id !== message.to) group.away.add(id)
+function responsesTo(group: Group, message: Message): Message[] {
+  for (const id of group.members.keys()) if (id !== message.to) group.isolated.add(id)
   group.sent.length = 0
   group.node(message.to).step(message)
   group.run()
@@ -26,7 +26,7 @@ function answersOf(group: Group, message: Message): Message[] {
 /** A group whose node 1 has the entries `first` after the common entry 1. It got them from node 2, the leader. */
 function follower(term: number, ...first: readonly Entry[]): Group {
   const group = new Group(3)
-  answersOf(group, newMessage('append', 1, 2, term, { index: 1, logTerm: 1, entries: first, commit: 1 }))
+  responsesTo(group, newMessage('append', 1, 2, term, { index: 1, logTerm: 1, entries: first, commit: 1 }))
   return group
 }
 
@@ -45,7 +45,7 @@ describe('all servers', () => {
       const group = new Group(3)
       group.elect(1)
       const { term } = group.node(1)
-      answersOf(group, newMessage(type, 1, 3, term + 4, { index: 1, logTerm: 1 }))
+      responsesTo(group, newMessage(type, 1, 3, term + 4, { index: 1, logTerm: 1 }))
       expect(group.node(1).role).toBe('follower')
       expect(group.node(1).term).toBe(term + 4)
     }
@@ -55,8 +55,8 @@ describe('all servers', () => {
     const group = follower(5, entry(2, 5, 'a'))
     for (const type of ['append', 'heartbeat', 'vote'] as const) {
       const entries = type === 'append' ? [entry(2, 4, 'old')] : []
-      const answers = answersOf(group, newMessage(type, 1, 3, 4, { index: 1, logTerm: 1, entries, commit: 2 }))
-      expect(answers.filter(({ reject, term }) => !reject && term <= 4)).toEqual([])
+      const responses = responsesTo(group, newMessage(type, 1, 3, 4, { index: 1, logTerm: 1, entries, commit: 2 }))
+      expect(responses.filter(({ reject, term }) => !reject && term <= 4)).toEqual([])
     }
     expect(words(group, 1)).toEqual(['a'])
     expect(group.node(1).leader).toBe(2)
@@ -71,8 +71,8 @@ describe('a follower', () => {
       { index: 2, logTerm: 3 },
     ]) {
       const entries = [entry(place.index + 1, 3, 'b')]
-      const [answer] = answersOf(group, newMessage('append', 1, 2, 3, { ...place, entries, commit: 4 }))
-      expect(answer).toMatchObject({ type: 'append-response', reject: true })
+      const [response] = responsesTo(group, newMessage('append', 1, 2, 3, { ...place, entries, commit: 4 }))
+      expect(response).toMatchObject({ type: 'append-response', reject: true })
     }
     expect(words(group, 1)).toEqual(['a'])
     expect(group.node(1).status.committed).toBe(1)
@@ -80,24 +80,24 @@ describe('a follower', () => {
 
   it('drops an entry that conflicts with a new one, and all that follow it', () => {
     const group = follower(2, entry(2, 2, 'a'), entry(3, 2, 'b'), entry(4, 2, 'c'))
-    answersOf(group, newMessage('append', 1, 3, 3, { index: 2, logTerm: 2, entries: [entry(3, 3, 'x')], commit: 1 }))
+    responsesTo(group, newMessage('append', 1, 3, 3, { index: 2, logTerm: 2, entries: [entry(3, 3, 'x')], commit: 1 }))
     expect(words(group, 1)).toEqual(['a', 'x'])
   })
 
   it('does not truncate its log on a duplicate append, which may be stale', () => {
     const group = follower(2, entry(2, 2, 'a'), entry(3, 2, 'b'), entry(4, 2, 'c'))
-    const [answer] = answersOf(
+    const [response] = responsesTo(
       group,
       newMessage('append', 1, 2, 2, { index: 1, logTerm: 1, entries: [entry(2, 2, 'a')], commit: 1 }),
     )
-    expect(answer).toMatchObject({ reject: false, index: 2 })
+    expect(response).toMatchObject({ reject: false, index: 2 })
     expect(words(group, 1)).toEqual(['a', 'b', 'c'])
   })
 
   it("commits no further than the leader's commit index and the last matching entry", () => {
     const group = follower(2, entry(2, 2, 'a'), entry(3, 2, 'b'), entry(4, 2, 'c'))
     const append = (entries: readonly Entry[], commit: number) =>
-      answersOf(group, newMessage('append', 1, 2, 2, { index: 1, logTerm: 1, entries, commit }))
+      responsesTo(group, newMessage('append', 1, 2, 2, { index: 1, logTerm: 1, entries, commit }))
     append([entry(2, 2, 'a'), entry(3, 2, 'b')], 9)
     expect(group.node(1).status.committed).toBe(3)
     append([entry(2, 2, 'a'), entry(3, 2, 'b'), entry(4, 2, 'c')], 2)
@@ -106,7 +106,7 @@ describe('a follower', () => {
 
   it("campaigns after a timeout unless a leader's message or its own vote resets it", () => {
     const group = new Group(3)
-    group.away.add(2).add(3)
+    group.isolated.add(2).add(3)
     group.node(1).electionTimeout = electionTicks
     group.tick(1, electionTicks - 1)
     group.node(1).step(newMessage('heartbeat', 1, 2, 2))
@@ -122,10 +122,12 @@ describe('a follower', () => {
 
   it('grants at most one vote per term, even across a restart', () => {
     const group = new Group(3)
-    answersOf(group, newMessage('vote', 1, 2, 4, { index: 1, logTerm: 1 }))
+    responsesTo(group, newMessage('vote', 1, 2, 4, { index: 1, logTerm: 1 }))
     group.restart(1)
-    const answers = [3, 2].flatMap((from) => answersOf(group, newMessage('vote', 1, from, 4, { index: 1, logTerm: 1 })))
-    expect(answers.map(({ to, reject }) => [to, reject])).toEqual([
+    const responses = [3, 2].flatMap((from) =>
+      responsesTo(group, newMessage('vote', 1, from, 4, { index: 1, logTerm: 1 })),
+    )
+    expect(responses.map(({ to, reject }) => [to, reject])).toEqual([
       [3, true],
       [2, false],
     ])
@@ -136,19 +138,19 @@ describe('a candidate', () => {
   it('votes for itself in a new term and requests votes from all others', () => {
     const group = new Group(5)
     const { term } = group.node(1)
-    for (const id of [2, 3, 4, 5]) group.away.add(id)
+    for (const id of [2, 3, 4, 5]) group.isolated.add(id)
     group.node(1).campaign()
     group.run()
-    const asked = group.sent.filter(({ type }) => type === 'vote')
-    expect(asked.map(({ to }) => to).sort()).toEqual([2, 3, 4, 5])
-    for (const message of asked) expect(message).toMatchObject({ term: term + 1, index: 1, logTerm: 1 })
+    const requests = group.sent.filter(({ type }) => type === 'vote')
+    expect(requests.map(({ to }) => to).sort()).toEqual([2, 3, 4, 5])
+    for (const message of requests) expect(message).toMatchObject({ term: term + 1, index: 1, logTerm: 1 })
     expect(group.node(1).status.vote).toBe(1)
   })
 
   it('becomes leader with the votes of a majority, and not with fewer', () => {
     for (const granted of [1, 2]) {
       const group = new Group(5)
-      for (const id of [2, 3, 4, 5]) group.away.add(id)
+      for (const id of [2, 3, 4, 5]) group.isolated.add(id)
       group.node(1).campaign()
       group.run()
       const { term } = group.node(1)
@@ -159,17 +161,17 @@ describe('a candidate', () => {
 
   it('follows a leader of its term', () => {
     const group = new Group(3)
-    group.away.add(2).add(3)
+    group.isolated.add(2).add(3)
     group.node(1).campaign()
     group.run()
     const { term } = group.node(1)
-    answersOf(group, newMessage('append', 1, 3, term, { index: 1, logTerm: 1 }))
+    responsesTo(group, newMessage('append', 1, 3, term, { index: 1, logTerm: 1 }))
     expect(group.node(1)).toMatchObject({ role: 'follower', leader: 3, term })
   })
 
   it('campaigns again after a randomized timeout if there is no winner', () => {
     const group = new Group(3)
-    group.away.add(2).add(3)
+    group.isolated.add(2).add(3)
     group.node(1).campaign()
     group.run()
     const waited: number[] = []
@@ -213,8 +215,8 @@ describe('a leader', () => {
     group.run()
     const before = group.log(1)
     const { term, lastIndex } = group.node(1)
-    answersOf(group, newMessage('append-response', 1, 2, term, { index: lastIndex, reject: true, rejectHint: 1 }))
-    group.away.clear()
+    responsesTo(group, newMessage('append-response', 1, 2, term, { index: lastIndex, reject: true, rejectHint: 1 }))
+    group.isolated.clear()
     group.tick(1, 3)
     expect(group.log(1)).toEqual(before)
   })
@@ -222,10 +224,10 @@ describe('a leader', () => {
   it('backs off after a rejected append until the logs match, then replicates the rest', () => {
     const group = new Group(3)
     group.elect(1)
-    group.away.add(3)
+    group.isolated.add(3)
     for (const word of ['a', 'b', 'c', 'd']) group.node(1).propose(text(word))
     group.run()
-    group.away.clear()
+    group.isolated.clear()
     group.tick(1, 4)
     expect(words(group, 3)).toEqual(['a', 'b', 'c', 'd'])
   })
@@ -233,12 +235,12 @@ describe('a leader', () => {
   it('commits when a majority has an entry, and notifies the others', () => {
     const group = new Group(5)
     group.elect(1)
-    for (const id of [3, 4, 5]) group.away.add(id)
+    for (const id of [3, 4, 5]) group.isolated.add(id)
     group.node(1).propose(text('a'))
     group.run()
     const { lastIndex } = group.node(1)
     expect(group.node(1).status.committed).toBe(lastIndex - 1)
-    group.away.delete(3)
+    group.isolated.delete(3)
     group.tick(1, 2)
     expect(group.node(1).status.committed).toBe(lastIndex)
     expect(group.members.get(2)!.applied).toEqual(['a'])
@@ -247,7 +249,7 @@ describe('a leader', () => {
   it('drops proposals during a leader transfer, and aborts it if the target does not respond (dissertation, section 3.10)', () => {
     const group = new Group(3)
     group.elect(1)
-    group.away.add(2)
+    group.isolated.add(2)
     group.node(1).transferLeader(2)
     expect(() => group.node(1).propose(text('x'))).toThrow(RaftProposalDroppedError)
     group.tick(1, electionTicks)

@@ -1,4 +1,4 @@
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { type JointVoters, jointCommitted, jointVote } from '@stratakv/raft'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -33,16 +33,16 @@ function naiveVote({ incoming, outgoing }: JointVoters, votes: ReadonlyMap<numbe
 describe('joint majorities', () => {
   it('match a naive count', async () => {
     await forSeeds(seedCount, (_seed, random) => {
-      const some = () => new Set(ids.filter(() => below(random, 2) === 0))
+      const some = () => new Set(ids.filter(() => randomBelow(random, 2) === 0))
       const voters = {
         incoming: new Set([1, ...some()]),
-        outgoing: below(random, 2) === 0 ? some() : new Set<number>(),
+        outgoing: randomBelow(random, 2) === 0 ? some() : new Set<number>(),
       }
       const acked = new Map<number, number>()
       const votes = new Map<number, boolean>()
       for (const id of ids) {
-        if (below(random, 3) > 0) acked.set(id, below(random, 20))
-        if (below(random, 3) > 0) votes.set(id, below(random, 2) === 0)
+        if (randomBelow(random, 3) > 0) acked.set(id, randomBelow(random, 20))
+        if (randomBelow(random, 3) > 0) votes.set(id, randomBelow(random, 2) === 0)
       }
       expect(jointCommitted(voters, (id) => acked.get(id))).toBe(naiveCommitted(voters, acked))
       expect(jointVote(voters, votes)).toBe(naiveVote(voters, votes))

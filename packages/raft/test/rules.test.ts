@@ -6,22 +6,22 @@ describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {
   it('allow a node one vote per term, which it repeats for the same candidate', () => {
     const group = new Group(5)
     const voter = group.node(1)
-    const ask = (from: number) => newMessage('vote', 1, from, 5, { index: 1, logTerm: 1 })
-    voter.step(ask(2))
-    voter.step(ask(3))
-    voter.step(ask(2))
-    const answers = voter.ready().messages.map(({ to, reject }) => `${to} ${reject ? 'no' : 'yes'}`)
-    expect(answers).toEqual(['2 yes', '3 no', '2 yes'])
+    const voteRequest = (from: number) => newMessage('vote', 1, from, 5, { index: 1, logTerm: 1 })
+    voter.step(voteRequest(2))
+    voter.step(voteRequest(3))
+    voter.step(voteRequest(2))
+    const responses = voter.ready().messages.map(({ to, reject }) => `${to} ${reject ? 'no' : 'yes'}`)
+    expect(responses).toEqual(['2 yes', '3 no', '2 yes'])
   })
 
   it('are not won with a log that lacks what a voter has', () => {
     const group = new Group(3)
     group.elect(1)
-    group.away.add(3)
+    group.isolated.add(3)
     group.node(1).propose(text('x'))
     group.run()
-    group.away.clear()
-    group.away.add(1)
+    group.isolated.clear()
+    group.isolated.add(1)
     group.elect(3)
     expect(group.node(3).role).not.toBe('leader')
     group.elect(2)
@@ -33,10 +33,10 @@ describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {
     const group = new Group(3, { preVote: true, checkQuorum: true })
     group.elect(1)
     const { term } = group.node(1)
-    group.away.add(3)
+    group.isolated.add(3)
     group.tick(3, 5 * electionTicks)
     expect(group.node(3).term).toBe(term)
-    group.away.clear()
+    group.isolated.clear()
     group.tick(1, 2)
     expect(group.node(1).role).toBe('leader')
     expect(group.node(3).leader).toBe(1)
@@ -45,25 +45,28 @@ describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {
   it.each([
     [false, ['candidate', 'candidate']],
     [true, ['follower', 'leader']],
-  ])('have a winner when two of three nodes campaign simultaneously: %s, with avoidsSplitVotes', (avoidsSplitVotes, roles) => {
-    const group = new Group(3, { preVote: true, avoidsSplitVotes })
-    group.away.add(3)
-    for (const id of [1, 2]) {
-      group.slow.add(id)
-      group.node(id).campaign()
-    }
-    group.run()
-    // The messages of the two nodes cross in every round.
-    while (group.held.length > 0) {
-      for (const message of group.held.splice(0)) group.node(message.to).step(message)
+  ])(
+    'have a winner when two of three nodes campaign simultaneously: %s, with avoidSplitVotes',
+    (avoidSplitVotes, roles) => {
+      const group = new Group(3, { preVote: true, avoidSplitVotes })
+      group.isolated.add(3)
+      for (const id of [1, 2]) {
+        group.slow.add(id)
+        group.node(id).campaign()
+      }
       group.run()
-    }
-    expect([group.node(1).role, group.node(2).role]).toEqual(roles)
-  })
+      // The messages of the two nodes cross in every round.
+      while (group.held.length > 0) {
+        for (const message of group.held.splice(0)) group.node(message.to).step(message)
+        group.run()
+      }
+      expect([group.node(1).role, group.node(2).role]).toEqual(roles)
+    },
+  )
 
-  it('are left to the node that campaigned first, with avoidsSplitVotes', () => {
-    const group = new Group(3, { preVote: true, avoidsSplitVotes: true })
-    group.away.add(3)
+  it('are left to the node that campaigned first, with avoidSplitVotes', () => {
+    const group = new Group(3, { preVote: true, avoidSplitVotes: true })
+    group.isolated.add(3)
     group.slow.add(1)
     group.node(2).electionTimeout = 2
     group.elect(1)
@@ -75,9 +78,9 @@ describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {
   })
 
   it('are won by a node whose first request was too early, as soon as the other one also loses the leader', () => {
-    const group = new Group(3, { preVote: true, checkQuorum: true, avoidsSplitVotes: true })
+    const group = new Group(3, { preVote: true, checkQuorum: true, avoidSplitVotes: true })
     group.elect(3)
-    group.away.add(3)
+    group.isolated.add(3)
     group.tick(2, 2 * electionTicks)
     expect(group.node(2).role).toBe('pre-candidate')
     group.tick(1, electionTicks)
@@ -88,7 +91,7 @@ describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {
   it('depose a leader whose quorum is inactive', () => {
     const group = new Group(3, { checkQuorum: true })
     group.elect(1)
-    group.away.add(1)
+    group.isolated.add(1)
     group.tick(1, 2 * electionTicks)
     expect(group.node(1).role).toBe('follower')
   })
@@ -98,13 +101,13 @@ describe('replication (Raft paper, sections 5.3 and 5.4.2)', () => {
   it("replaces uncommitted entries with the leader's", () => {
     const group = new Group(3)
     group.elect(1)
-    group.away.add(1)
+    group.isolated.add(1)
     for (const word of ['a', 'b', 'c']) group.node(1).propose(text(word))
     group.run()
     group.elect(2)
     group.node(2).propose(text('z'))
     group.run()
-    group.away.clear()
+    group.isolated.clear()
     group.tick(2, 3)
     expect(group.log(1)).toEqual(group.log(2))
     expect(group.members.get(1)!.applied).toEqual(['z'])
@@ -113,7 +116,7 @@ describe('replication (Raft paper, sections 5.3 and 5.4.2)', () => {
   it('commits an entry of an earlier term only with one of its own', () => {
     const group = new Group(3)
     group.elect(1)
-    group.away.add(2).add(3)
+    group.isolated.add(2).add(3)
     group.node(1).propose(text('old'))
     group.run()
     const leader = group.node(1)
@@ -138,14 +141,14 @@ describe('replication (Raft paper, sections 5.3 and 5.4.2)', () => {
   it('finds where two logs diverge with one probe per term', () => {
     const group = new Group(3)
     group.elect(1)
-    group.away.add(1)
+    group.isolated.add(1)
     for (let count = 0; count < 100; count++) group.node(1).propose(text(`lost ${count}`))
     group.run()
     group.elect(2)
     for (let count = 0; count < 100; count++) group.node(2).propose(text(`kept ${count}`))
     group.run()
     group.sent.length = 0
-    group.away.clear()
+    group.isolated.clear()
     group.tick(2, 3)
     expect(group.sent.filter(({ type, reject }) => type === 'append-response' && reject).length).toBeLessThan(4)
     expect(group.log(1)).toEqual(group.log(2))
@@ -167,26 +170,26 @@ describe('leader optimizations (Raft dissertation, section 10.2)', () => {
     expect(group.members.get(2)!.applied).toEqual(['a', 'b', 'c'])
   })
 
-  it('piggyback the commit index on the next append or heartbeat, with tellsCommitLater', () => {
-    for (const tellsCommitLater of [false, true]) {
-      const group = new Group(3, { tellsCommitLater })
+  it('piggyback the commit index on the next append or heartbeat, with skipBroadcastCommit', () => {
+    for (const skipBroadcastCommit of [false, true]) {
+      const group = new Group(3, { skipBroadcastCommit })
       group.elect(1)
       group.sent.length = 0
       group.slow.add(1)
       group.node(1).propose(text('a'))
       group.run()
-      const answersOfA = group.held.splice(0)
+      const responsesToA = group.held.splice(0)
       group.node(1).propose(text('b'))
       group.run()
-      for (const answer of answersOfA) group.node(1).step(answer)
+      for (const response of responsesToA) group.node(1).step(response)
       expect(group.node(1).status.committed).toBe(group.node(1).lastIndex - 1)
       group.run()
-      expect(appendsTo(group, 2)).toEqual(tellsCommitLater ? [1, 1] : [1, 1, 0])
+      expect(appendsTo(group, 2)).toEqual(skipBroadcastCommit ? [1, 1] : [1, 1, 0])
       group.slow.clear()
-      for (const answer of group.held) group.node(1).step(answer)
+      for (const response of group.held) group.node(1).step(response)
       group.run()
-      const told = tellsCommitLater ? [] : ['a', 'b']
-      for (const id of [2, 3]) expect(group.members.get(id)!.applied).toEqual(told)
+      const expected = skipBroadcastCommit ? [] : ['a', 'b']
+      for (const id of [2, 3]) expect(group.members.get(id)!.applied).toEqual(expected)
       group.node(1).ping()
       group.run()
       for (const id of [2, 3]) expect(group.members.get(id)!.applied).toEqual(['a', 'b'])
@@ -194,7 +197,7 @@ describe('leader optimizations (Raft dissertation, section 10.2)', () => {
   })
 
   it('still broadcast a commit that followers are waiting for', () => {
-    const group = new Group(3, { tellsCommitLater: true })
+    const group = new Group(3, { skipBroadcastCommit: true })
     group.elect(1)
     const appliedBy2 = () => group.members.get(2)!.applied
     const write = (value: string) => {
@@ -204,12 +207,12 @@ describe('leader optimizations (Raft dissertation, section 10.2)', () => {
     write('a')
     expect(appliedBy2()).toEqual([])
     // The entry is committed already, so the followers are notified now.
-    group.node(1).tellCommitOf(group.node(1).lastIndex)
+    group.node(1).expediteCommit(group.node(1).lastIndex)
     group.run()
     expect(appliedBy2()).toEqual(['a'])
     // The followers are notified when the entry is committed.
     group.node(1).propose(text('b'))
-    group.node(1).tellCommitOf(group.node(1).lastIndex)
+    group.node(1).expediteCommit(group.node(1).lastIndex)
     group.run()
     expect(appliedBy2()).toEqual(['a', 'b'])
     write('c')
@@ -225,14 +228,14 @@ describe('reads (Raft dissertation, section 6.4)', () => {
   it('wait for a majority to acknowledge the leader after the request', () => {
     const group = new Group(3)
     group.elect(1)
-    group.away.add(2).add(3)
+    group.isolated.add(2).add(3)
     const leader = group.node(1)
     leader.readIndex(text('r'))
     while (leader.hasReady) {
       expect(leader.ready().readStates).toEqual([])
       leader.advance()
     }
-    group.away.clear()
+    group.isolated.clear()
     group.node(1).tick()
     const { committed } = leader.status
     leader.step(newMessage('heartbeat-response', 1, 2, leader.term, { context: contextOf(leader.ready().messages) }))

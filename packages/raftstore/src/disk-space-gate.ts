@@ -15,7 +15,7 @@ export interface DiskSpaceGateOptions {
 }
 
 /** A disk that writes 1 GiB/s fills this much between two free-space reports, which arrive once a second. */
-const minRoomBytes = GiB(1)
+const minHeadroomBytes = GiB(1)
 
 const diskSpaceGateOptionsCheck = is.object<DiskSpaceGateOptions>({
   reserveBytes: is.anyOf(is.nonNegative, is.function),
@@ -43,7 +43,7 @@ export class DiskSpaceGate {
   }
 
   /** Counts a write that is about to go to the disk. */
-  wrote(sizeBytes: number): void {
+  recordWrite(sizeBytes: number): void {
     checkArgument('sizeBytes', sizeBytes, is.anyNumber)
     this.#availableBytes -= sizeBytes * this.#copyCount
   }
@@ -64,18 +64,18 @@ export class DiskSpaceGate {
    * True if there is enough free space to acknowledge writes before they reach the engine; see
    * `RaftStoreDeps.canAckEarly`. Also true before the first report.
    */
-  get isRoomy(): boolean {
-    return this.#availableBytes >= minRoomBytes
+  get hasDiskHeadroom(): boolean {
+    return this.#availableBytes >= minHeadroomBytes
   }
 
   /** The reason to reject these changes; `undefined` if they pass. @param addsData see `KvContext.addsData` */
-  refusal(changes: readonly Modify[], addsData = false): string | undefined {
+  rejectionReason(changes: readonly Modify[], addsData = false): string | undefined {
     checkArgument('changes', changes, is.array)
     if (!this.isLow) return undefined
-    const bringsData = changes.some(
+    const putsData = changes.some(
       (change) => change.type === 'put' && (change.cf === 'default' || change.cf === 'lock'),
     )
-    if (!bringsData && !addsData) return undefined
+    if (!putsData && !addsData) return undefined
     return `only ${this.#availableBytes} bytes are free, below storage.reserve-space (${this.#reserve()}): free disk space or delete data`
   }
 }

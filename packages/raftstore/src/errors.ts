@@ -26,7 +26,9 @@ export class ClusterIdMismatchError extends StrataError {
 export class StoreNotEmptyError extends StrataError {
   readonly code = 'RAFTSTORE_STORE_NOT_EMPTY'
   constructor() {
-    super('kv store is not empty and has already had data: it has no store ident, so StrataKV did not create it; use an empty data directory')
+    super(
+      'kv store is not empty and has already had data: it has no store ident, so StrataKV did not create it; use an empty data directory',
+    )
   }
 }
 
@@ -38,7 +40,7 @@ export class ApiVersionSwitchError extends StrataError {
   /** A key that only `from` can read. */
   readonly key: Uint8Array
   constructor(from: ApiVersionName, to: ApiVersionName, key: Uint8Array) {
-    super(`${switchText(from, to)} "${toHex(key)}"`)
+    super(`${switchErrorMessage(from, to)} "${toHex(key)}"`)
     this.from = from
     this.to = to
     this.key = key
@@ -46,7 +48,7 @@ export class ApiVersionSwitchError extends StrataError {
 }
 
 /** TiKV's error texts, which its tools match on. */
-function switchText(from: ApiVersionName, to: ApiVersionName): string {
+function switchErrorMessage(from: ApiVersionName, to: ApiVersionName): string {
   if (from === 'V1' && to === 'V1ttl')
     return "can't enable ttl on a non-ttl instance (storage.enable-ttl): found data key"
   if (from === 'V1ttl' && to === 'V1') return "can't disable ttl on a ttl instance (storage.enable-ttl): found data key"
@@ -101,18 +103,18 @@ export class InconsistentReplicaError extends StrataError {
 }
 
 /** This store cannot accept a Raft snapshot now. The leader retries later. */
-export class SnapshotRefusedError extends StrataError {
-  readonly code = 'RAFTSTORE_SNAPSHOT_REFUSED'
+export class SnapshotRejectedError extends StrataError {
+  readonly code = 'RAFTSTORE_SNAPSHOT_REJECTED'
   readonly regionId: RegionId
-  constructor(regionId: RegionId, why: string) {
-    super(`region ${regionId}: snapshot rejected: ${why}`)
+  constructor(regionId: RegionId, reason: string) {
+    super(`region ${regionId}: snapshot rejected: ${reason}`)
     this.regionId = regionId
   }
 }
 
 /** A store sent a message that names another store as its sender. */
-export class ForeignSenderError extends StrataError {
-  readonly code = 'RAFTSTORE_FOREIGN_SENDER'
+export class SenderMismatchError extends StrataError {
+  readonly code = 'RAFTSTORE_SENDER_MISMATCH'
   readonly storeId: StoreId
   readonly claimedStoreId: StoreId
   constructor(storeId: StoreId, claimedStoreId: StoreId) {
@@ -123,8 +125,8 @@ export class ForeignSenderError extends StrataError {
 }
 
 /** The Raft log and the data belong to two different stores, because directories were swapped. Nothing was changed. */
-export class ForeignRaftLogError extends StrataError {
-  readonly code = 'RAFTSTORE_FOREIGN_LOG'
+export class RaftLogMismatchError extends StrataError {
+  readonly code = 'RAFTSTORE_LOG_MISMATCH'
   readonly storeId: StoreId
   /** The store that the Raft log belongs to. */
   readonly ownerStoreId: StoreId

@@ -13,9 +13,6 @@
  * await kv.write({ regionId }, [{ type: 'put', cf: 'default', key, value }])
  */
 
-export { RegionAgent, type RegionAgentDeps, type RegionAgentOptions } from './agent/region-agent.ts'
-export type { SplitScanOptions } from './agent/split-scan.ts'
-export type { StalePeersOptions } from './agent/stale-peers.ts'
 export { PeerChangeError } from './apply/change-peers.ts'
 export { SplitError } from './apply/split-region.ts'
 export type { CommandBody, PeerConfChange, RegionCommand, SplitPart } from './command/region-command.ts'
@@ -23,12 +20,12 @@ export { DiskSpaceGate, type DiskSpaceGateOptions } from './disk-space-gate.ts'
 export {
   ApiVersionSwitchError,
   ClusterIdMismatchError,
-  ForeignRaftLogError,
-  ForeignSenderError,
   InconsistentReplicaError,
   InvalidWriteError,
   RaftLogLostError,
-  SnapshotRefusedError,
+  RaftLogMismatchError,
+  SenderMismatchError,
+  SnapshotRejectedError,
   StateRecordError,
   StoreNotEmptyError,
 } from './errors.ts'
@@ -43,8 +40,8 @@ export {
   regionStateKey,
   storeIdentKey,
 } from './keys.ts'
-export { type ClosedStore, findLostLogs, type LostLog, leaveLostLog } from './lost-log.ts'
-export type { PeerExtra, PeerMessage, PeerTransport } from './peer-message.ts'
+export { type ClosedStore, findLostLogs, type LostLog, resetLostLog } from './lost-log.ts'
+export type { ExtraMessageKind, PeerMessage, PeerTransport } from './peer-message.ts'
 export { type KvFlow, RaftKv, type RaftKvDeps, type RaftKvOptions } from './raft-kv.ts'
 export { loadRegions } from './region-records.ts'
 export type { ApplyProgress, LogPosition, MergeState } from './region-state.ts'
@@ -53,7 +50,7 @@ export type { LogGcOptions } from './replica/log-gc.ts'
 export type { MergeLimits } from './replica/merge-readiness.ts'
 export type { HibernationOptions, ReplicaOptions } from './replica/replica-options.ts'
 export type { ReplicaView } from './replica/replica-view.ts'
-export type { SnapshotCounts } from './snapshot/snapshot-exchange.ts'
+export type { SnapshotCounts } from './snapshot/snapshot-manager.ts'
 export {
   decodeStoreApiVersion,
   decodeStoreIdent,
@@ -78,3 +75,6 @@ export {
 } from './store-bootstrap.ts'
 export { CommandRecordError } from './wire/command-record-error.ts'
 export { PeerMessageError } from './wire/peer-message-record.ts'
+export { PdWorker, type PdWorkerDeps, type PdWorkerOptions } from './worker/pd-worker.ts'
+export type { SplitCheckOptions } from './worker/split-checker.ts'
+export type { StalePeerCheckerOptions } from './worker/stale-peer-checker.ts'

@@ -35,11 +35,11 @@ export interface LostLog {
   /** Index of the last applied entry. */
   readonly appliedIndex: LogIndex
   /** True if {@link resetLostLog} is safe: no other store has the region, and the log has no unapplied entry. */
-  readonly canBeLeft: boolean
+  readonly canReset: boolean
 }
 
 const closedStoreCheck = is.having<ClosedStore>({ engine: is.kvEngine, logEngine: is.raftLogEngine })
-const lostLogCheck = is.having<LostLog>({ regionId: is.unsigned, appliedIndex: is.anyNumber, canBeLeft: is.boolean })
+const lostLogCheck = is.having<LostLog>({ regionId: is.unsigned, appliedIndex: is.anyNumber, canReset: is.boolean })
 
 /**
  * Finds the regions for which `RaftStore.open` would throw a RaftLogLostError. Writes the store's identity to a log
@@ -61,8 +61,8 @@ export async function findLostLogs(store: ClosedStore): Promise<readonly LostLog
       const { id: regionId, peers } = record.region
       const { index: appliedIndex, term } = await appliedPosition(engine, record)
       const isOnlyReplica = peers.length === 1 && record.merge === undefined
-      const hasAll = term > 0 && (logEngine.lastIndex(regionId) ?? 0) <= appliedIndex
-      found.push({ regionId, appliedIndex, canBeLeft: isOnlyReplica && hasAll })
+      const isFullyApplied = term > 0 && (logEngine.lastIndex(regionId) ?? 0) <= appliedIndex
+      found.push({ regionId, appliedIndex, canReset: isOnlyReplica && isFullyApplied })
     }
   }
   return found
@@ -77,12 +77,12 @@ export async function findLostLogs(store: ClosedStore): Promise<readonly LostLog
  *
  * After a crash inside this function the log still counts as lost, and the call can be repeated.
  */
-export async function leaveLostLog(store: ClosedStore, log: LostLog): Promise<void> {
+export async function resetLostLog(store: ClosedStore, log: LostLog): Promise<void> {
   checkArgument('store', store, closedStoreCheck)
   checkArgument('log', log, lostLogCheck)
   const { engine, logEngine } = store
-  const { regionId, canBeLeft } = log
-  assert(canBeLeft, 'a lost log is reset only if that discards no further data')
+  const { regionId, canReset } = log
+  assert(canReset, 'a lost log is reset only if that discards no further data')
   const record = (await loadRegionRecords(engine)).find(({ region }) => region.id === regionId)!
   const applied = await appliedPosition(engine, record)
   const { index } = applied

@@ -21,7 +21,7 @@ export interface PeerMessage {
    * Set for an ExtraMessage (hibernation). `message` then carries only the sender's term and last index, and is not
    * passed to Raft.
    */
-  readonly extra?: PeerExtra | undefined
+  readonly extra?: ExtraMessageKind | undefined
   readonly message: Message
 }
 
@@ -29,7 +29,7 @@ export interface PeerMessage {
  * `hibernate-request`: the leader asks a peer to hibernate. `hibernate-response`: the peer is now hibernating.
  * `wake-up`: the receiver must wake up. (raft_serverpb.ExtraMessageType.)
  */
-export type PeerExtra = 'wake-up' | 'hibernate-request' | 'hibernate-response'
+export type ExtraMessageKind = 'wake-up' | 'hibernate-request' | 'hibernate-response'
 
 /**
  * Sends messages to other stores. Messages may be lost, because Raft retransmits. Neither method may throw or block.
@@ -40,7 +40,7 @@ export interface PeerTransport {
    * Sends a message of type `snapshot` and the region's data. Chunks are read from the engine on demand. Calls `done`
    * once: with `true` when the receiver has persisted the whole snapshot, otherwise with `false`, and Raft retries.
    */
-  sendSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>, done: (isTaken: boolean) => void): void
+  sendSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>, done: (isAccepted: boolean) => void): void
 }
 
 export const peerTransportCheck = is.implementing('PeerTransport', 'send', 'sendSnapshot')

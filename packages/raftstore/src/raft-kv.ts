@@ -34,7 +34,7 @@ import { RegionSnapshot } from './region-snapshot.ts'
 import { isSoleVoter } from './region-voters.ts'
 import type { Replica } from './replica/replica.ts'
 import { type RaftStore, raftStoreCheck } from './store/raft-store.ts'
-import { writeRefusal } from './write-refusal.ts'
+import { writeRejection } from './write-rejection.ts'
 
 export interface RaftKvDeps {
   readonly store: RaftStore
@@ -63,11 +63,11 @@ export interface KvFlow {
 }
 
 /** An EpochNotMatchError names the region and at most this many regions before it. */
-const maxNeighbours = 10
+const maxSiblingRegions = 10
 
 const raftKvDepsCheck = is.object<RaftKvDeps>({
   store: raftStoreCheck,
-  locks: is.optional(is.implementing('MemoryLockTable', 'ofRegion', 'forgetRange')),
+  locks: is.optional(is.implementing('MemoryLockTable', 'forRegion', 'removeRange')),
   diskSpace: diskSpaceGateCheck,
   safeTs: is.optional(is.function),
 })
@@ -118,9 +118,10 @@ export class RaftKv implements Kv {
     const replica = this.#admitRead(context)
     // After a store failure, a region whose only voter is local can still be read, because no other store can become
     // its leader. The exception is an engine that lacks acknowledged writes; a restart replays those from the log.
-    const leadsAlone = () => replica.isLeader && isSoleVoter(replica.region, replica.meta)
-    if (this.#store.failure !== undefined && leadsAlone() && !replica.reads.isBehind) return this.#snapshotOf(replica)
-    const readable = context.replicaRead ? replica.reads.readableAnywhere(read) : replica.reads.readable()
+    const isSoleLeader = () => replica.isLeader && isSoleVoter(replica.region, replica.meta)
+    if (this.#store.failure !== undefined && isSoleLeader() && !replica.reads.hasUnappliedAcks)
+      return this.#snapshotOf(replica)
+    const readable = context.replicaRead ? replica.reads.readableOnReplica(read) : replica.reads.readable()
     if (readable === undefined) return this.#snapshotOf(replica)
     // The region may have been split, moved or removed during the wait.
     return readable.then(() => this.#snapshotOf(this.#admitRead(context)))
@@ -161,14 +162,14 @@ export class RaftKv implements Kv {
   async readIndex(context: KvContext, read: ReplicaRead): Promise<LogIndex> {
     checkArgument('context', context, kvContextCheck)
     checkArgument('read', read, replicaReadCheck)
-    const anywhere = { ...context, replicaRead: true }
-    const replica = this.#admitRead(anywhere)
+    const replicaContext = { ...context, replicaRead: true }
+    const replica = this.#admitRead(replicaContext)
     const guard = this.#store.readGuard
     // A follower's read is checked on the leader's store instead.
-    const refusal = replica.isLeader ? guard?.check(read) : undefined
-    if (refusal !== undefined) throw guard!.errorOf(refusal)
-    await replica.reads.readableAnywhere(read)
-    return this.#admitRead(anywhere).progress.applied.index
+    const rejection = replica.isLeader ? guard?.check(read) : undefined
+    if (rejection !== undefined) throw guard!.toError(rejection)
+    await replica.reads.readableOnReplica(read)
+    return this.#admitRead(replicaContext).progress.applied.index
   }
 
   async write(context: KvContext, changes: readonly Modify[], onStage?: (stage: WriteStage) => void): Promise<void> {
@@ -182,10 +183,10 @@ export class RaftKv implements Kv {
       throw new RaftEntryTooLargeError(region.id, writeBytes, this.#raftEntryMaxBytes)
     }
     const { failure } = this.#store
-    if (failure !== undefined) throw writeRefusal(this.#store.storeId, failure)
-    const refusal = this.#diskSpace.refusal(changes, context.addsData)
-    if (refusal !== undefined) throw new StoreDiskFullError([this.#store.storeId], refusal)
-    this.#diskSpace.wrote(writeBytes)
+    if (failure !== undefined) throw writeRejection(this.#store.storeId, failure)
+    const rejection = this.#diskSpace.rejectionReason(changes, context.addsData)
+    if (rejection !== undefined) throw new StoreDiskFullError([this.#store.storeId], rejection)
+    this.#diskSpace.recordWrite(writeBytes)
     // A request without an epoch targets the current one.
     const epoch = context.epoch ?? region.epoch
     await replica.propose({ epoch, body: { type: 'write', changes } }, onStage)
@@ -219,30 +220,32 @@ export class RaftKv implements Kv {
   #admit(context: KvContext): Replica {
     const replica = this.#find(context)
     if (!replica.isLeader) {
-      replica.sleep.rouse()
+      replica.hibernation.wakeUp()
       throw new NotLeaderError(context.regionId, replica.leader)
     }
-    return this.#checked(replica, context)
+    return this.#checkRequest(replica, context)
   }
 
   #admitRead(context: KvContext): Replica {
     if (!context.replicaRead) return this.#admit(context)
     const replica = this.#find(context)
     if (!replica.hasData) throw new ReadIndexNotReadyError(context.regionId, 'the replica is waiting for a snapshot')
-    return this.#checked(replica, context)
+    return this.#checkRequest(replica, context)
   }
 
-  #find({ regionId, peer: asked }: KvContext): Replica {
+  #find({ regionId, peer: requestedPeer }: KvContext): Replica {
     const { storeId, replicas } = this.#store
-    if (asked !== undefined && asked.storeId !== storeId) throw new StoreNotMatchError(asked.storeId, storeId)
+    if (requestedPeer !== undefined && requestedPeer.storeId !== storeId)
+      throw new StoreNotMatchError(requestedPeer.storeId, storeId)
     const replica = replicas.get(regionId)
     if (replica === undefined) throw new RegionNotFoundError(regionId)
     return replica
   }
 
   /** Runs the checks that follow the leader check. Returns the replica. */
-  #checked(replica: Replica, { regionId, epoch, peer: asked, term }: KvContext): Replica {
-    if (asked !== undefined && asked.id !== replica.meta.id) throw new PeerMismatchError(asked.id, replica.meta.id)
+  #checkRequest(replica: Replica, { regionId, epoch, peer: requestedPeer, term }: KvContext): Replica {
+    if (requestedPeer !== undefined && requestedPeer.id !== replica.meta.id)
+      throw new PeerMismatchError(requestedPeer.id, replica.meta.id)
     // One term behind is accepted: see KvContext.
     if (term !== undefined && term !== 0 && replica.term > term + 1) throw new StaleCommandError()
     // Reads are rejected too: another store may already have committed the merge, and have newer values for these keys
@@ -250,8 +253,9 @@ export class RaftKv implements Kv {
     if (replica.merging !== undefined) throw new MergingModeError(regionId)
     const { region } = replica
     if (epoch !== undefined && epoch.version !== region.epoch.version) {
-      const neighbours = epoch.version < region.epoch.version ? this.#store.replicas.before(region, maxNeighbours) : []
-      throw new EpochNotMatchError(regionId, epoch, [region, ...neighbours])
+      const neighbors =
+        epoch.version < region.epoch.version ? this.#store.replicas.before(region, maxSiblingRegions) : []
+      throw new EpochNotMatchError(regionId, epoch, [region, ...neighbors])
     }
     return replica
   }

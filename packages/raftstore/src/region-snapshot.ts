@@ -51,19 +51,19 @@ export class RegionSnapshot implements KvSnapshot {
   }
 
   get locks(): MemoryLocks {
-    return this.#locks?.ofRegion(this.region, this.term) ?? noMemoryLocks()
+    return this.#locks?.forRegion(this.region, this.term) ?? noMemoryLocks()
   }
 
-  #holds(key: Uint8Array): boolean {
+  #contains(key: Uint8Array): boolean {
     return keyInRange(key, this.region.startKey, this.region.endKey)
   }
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
-    if (!this.#holds(key)) return undefined
-    return chain(this.#engine.get(cf, dataKey(key)), (value) => this.#counted(key, value))
+    if (!this.#contains(key)) return undefined
+    return chain(this.#engine.get(cf, dataKey(key)), (value) => this.#countRead(key, value))
   }
 
-  #counted(key: Uint8Array, value: Uint8Array | undefined): Uint8Array | undefined {
+  #countRead(key: Uint8Array, value: Uint8Array | undefined): Uint8Array | undefined {
     if (value === undefined) return undefined
     this.#read.keys++
     this.#read.bytes += key.length + value.length
@@ -71,13 +71,13 @@ export class RegionSnapshot implements KvSnapshot {
   }
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]> {
-    const inside = keys.filter((key) => this.#holds(key))
+    const inside = keys.filter((key) => this.#contains(key))
     const values = this.#engine.getMany(cf, inside.map(dataKey))
     return chain(values, (found) => {
-      for (const [at, key] of inside.entries()) this.#counted(key, found[at])
+      for (const [at, key] of inside.entries()) this.#countRead(key, found[at])
       if (inside.length === keys.length) return found
       let next = 0
-      return keys.map((key) => (this.#holds(key) ? found[next++] : undefined))
+      return keys.map((key) => (this.#contains(key) ? found[next++] : undefined))
     })
   }
 
@@ -134,7 +134,7 @@ class DataIterator implements EngineIterator {
     this.#read = read
   }
 
-  #moving(): EngineIterator {
+  #beforeMove(): EngineIterator {
     this.#isKeyCounted = false
     this.#isValueCounted = false
     return this.#inner
@@ -144,8 +144,8 @@ class DataIterator implements EngineIterator {
     return this.#inner.valid
   }
 
-  get leavesOut(): boolean {
-    return this.#inner.leavesOut === true
+  get hasSkippedVersions(): boolean {
+    return this.#inner.hasSkippedVersions === true
   }
 
   get key(): Uint8Array {
@@ -168,27 +168,27 @@ class DataIterator implements EngineIterator {
   }
 
   seek(key: Uint8Array): MaybePromise<boolean> {
-    return this.#moving().seek(dataKey(key))
+    return this.#beforeMove().seek(dataKey(key))
   }
 
   seekForPrev(key: Uint8Array): MaybePromise<boolean> {
-    return this.#moving().seekForPrev(dataKey(key))
+    return this.#beforeMove().seekForPrev(dataKey(key))
   }
 
   seekToFirst(): MaybePromise<boolean> {
-    return this.#moving().seekToFirst()
+    return this.#beforeMove().seekToFirst()
   }
 
   seekToLast(): MaybePromise<boolean> {
-    return this.#moving().seekToLast()
+    return this.#beforeMove().seekToLast()
   }
 
   next(): MaybePromise<boolean> {
-    return this.#moving().next()
+    return this.#beforeMove().next()
   }
 
   prev(): MaybePromise<boolean> {
-    return this.#moving().prev()
+    return this.#beforeMove().prev()
   }
 
   close(): void {

@@ -119,7 +119,7 @@ export function decodeRegionRecord(key: Uint8Array, record: Uint8Array): RegionR
   if (state === undefined) throw new StateRecordError(key, `peer state ${number} is not known to this build`)
   if (region === undefined) throw new StateRecordError(key, 'region state without a region')
   if (mergeState?.target === undefined) {
-    if (state === 'merge state without a target') throw new StateRecordError(key, 'a merge without a target')
+    if (state === 'merging') throw new StateRecordError(key, 'merge state without a target')
     return { state, region: checkRegion(key, region) }
   }
   const { minIndex, commit, target } = mergeState

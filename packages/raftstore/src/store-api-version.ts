@@ -15,12 +15,12 @@ import { decodeCommand } from './wire/command-record.ts'
 const dataFamilies: readonly ColumnFamily[] = ['default', 'lock', 'write']
 
 /** All keys except TiDB's, which begin with `m` or `t` and are the same in V1 and V2. An empty end is unbounded. */
-const keysOfOthers: readonly (readonly [Uint8Array, Uint8Array])[] = [
+const nonTidbRanges: readonly (readonly [Uint8Array, Uint8Array])[] = [
   [emptyBytes, Uint8Array.of(0x6d)],
   [Uint8Array.of(0x6e), Uint8Array.of(0x74)],
   [Uint8Array.of(0x75), emptyBytes],
 ]
-const allKeys: typeof keysOfOthers = [[emptyBytes, emptyBytes]]
+const allKeys: typeof nonTidbRanges = [[emptyBytes, emptyBytes]]
 
 /**
  * Checks that a store can switch to another API version without misreading any data. By TiKV's rule
@@ -38,7 +38,7 @@ export async function checkApiVersionSwitch(
   logEngine?: RaftLogEngine,
 ): Promise<void> {
   if (from === to) return
-  const ranges = from === 'V1ttl' || to === 'V1ttl' ? allKeys : keysOfOthers
+  const ranges = from === 'V1ttl' || to === 'V1ttl' ? allKeys : nonTidbRanges
   if (logEngine !== undefined) {
     for (const key of await loggedKeys(engine, logEngine)) {
       if (ranges.some(([start, end]) => keyInRange(key, start, end))) throw new ApiVersionSwitchError(from, to, key)

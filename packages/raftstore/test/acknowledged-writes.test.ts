@@ -2,7 +2,7 @@ import { type KeyChange, NoSpaceError } from '@stratakv/core'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { describe, expect, it } from 'vitest'
 import { DiskSpaceGate, prepareRegions, RaftKv } from '../src/index.ts'
-import { openLoneStore, wholeRegion } from './store-fixture.ts'
+import { openSingleStore, wholeRegion } from './store-fixture.ts'
 
 const context = { regionId: 1 }
 const one = (value: number) =>
@@ -24,10 +24,10 @@ async function startStore() {
   }
   const release = () => {
     held.isHolding = false
-    for (const go of held.waiting.splice(0)) go()
+    for (const resume of held.waiting.splice(0)) resume()
   }
   await prepareRegions(engine, [wholeRegion([{ id: 3, storeId: 1, role: 'voter' }])])
-  const store = await openLoneStore(engine, logEngine)
+  const store = await openSingleStore(engine, logEngine)
   await store.awaitSoleLeaders()
   const kv = new RaftKv({ store, diskSpace: new DiskSpaceGate({ reserveBytes: 0 }) }, { raftEntryMaxBytes: 1024 })
   const read = async () => {
@@ -42,7 +42,7 @@ async function startStore() {
 }
 
 /** A store that has acknowledged a write which does not reach the engine until `release`. */
-async function startBehind() {
+async function startWithUnappliedWrite() {
   const started = await startStore()
   started.held.isHolding = true
   await started.kv.write(context, [one(1)])
@@ -53,29 +53,29 @@ const soon = () => new Promise((resolve) => setTimeout(resolve, 20))
 
 describe('a write', () => {
   it('is acknowledged when it is in the log, and a read waits until the engine has it', async () => {
-    const { store, kv, read, release } = await startBehind()
-    const answers: unknown[] = []
-    const reading = read().then((value) => answers.push(value))
+    const { store, kv, read, release } = await startWithUnappliedWrite()
+    const responses: unknown[] = []
+    const reading = read().then((value) => responses.push(value))
     await soon()
-    expect(answers).toEqual([])
+    expect(responses).toEqual([])
     release()
     await reading
-    expect(answers).toEqual([Uint8Array.of(1)])
+    expect(responses).toEqual([Uint8Array.of(1)])
     // Nothing is outstanding, so the read does not wait.
     expect(kv.snapshot(context)).not.toBeInstanceOf(Promise)
     await store.close()
   })
 
   it('is not acknowledged early for a while after a read had to wait for the engine', async () => {
-    const { store, kv, read, held, release } = await startBehind()
+    const { store, kv, read, held, release } = await startWithUnappliedWrite()
     const reading = read()
     release()
     await reading
     held.isHolding = true
-    const answers: string[] = []
-    const writing = kv.write(context, [one(2)]).then(() => answers.push('written'))
+    const responses: string[] = []
+    const writing = kv.write(context, [one(2)]).then(() => responses.push('written'))
     await soon()
-    expect(answers).toEqual([])
+    expect(responses).toEqual([])
     // Every acknowledged write is in the engine.
     expect(kv.snapshot(context)).not.toBeInstanceOf(Promise)
     release()
@@ -85,7 +85,7 @@ describe('a write', () => {
   })
 
   it('delays a later read, which does not wait for subsequent writes', async () => {
-    const { store, kv, read, held, release } = await startBehind()
+    const { store, kv, read, held, release } = await startWithUnappliedWrite()
     const reading = read()
     const writing = kv.write(context, [one(2)])
     await soon()
@@ -99,7 +99,7 @@ describe('a write', () => {
   })
 
   it('is in the engine when awaitApplied resolves', async () => {
-    const { engine, store, release } = await startBehind()
+    const { engine, store, release } = await startWithUnappliedWrite()
     const applied = store.awaitApplied()
     release()
     await applied
@@ -114,12 +114,12 @@ describe('a write', () => {
     held.isHolding = true
     const size = 1000
     const big = { type: 'put', cf: 'default', key: Uint8Array.of(2), value: new Uint8Array(size) } as const
-    let answered = 0
-    const writes = Array.from({ length: 300 }, () => kv.write(context, [big]).then(() => answered++))
+    let ackedCount = 0
+    const writes = Array.from({ length: 300 }, () => kv.write(context, [big]).then(() => ackedCount++))
     await soon()
     // One batch in flight and one staged, of 64 KiB each.
-    expect(answered).toBeGreaterThan(60)
-    expect(answered * size).toBeLessThan(3 * 64 * 1024)
+    expect(ackedCount).toBeGreaterThan(60)
+    expect(ackedCount * size).toBeLessThan(3 * 64 * 1024)
     release()
     await Promise.all(writes)
     await store.close()

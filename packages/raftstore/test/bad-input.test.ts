@@ -7,7 +7,7 @@ import { prepareRegions, storeIdentKey } from '../src/index.ts'
 import type { PeerMessage } from '../src/peer-message.ts'
 import { encodeStoreIdent } from '../src/state-records.ts'
 import { anyPeerMessage } from './peer-messages.ts'
-import { openLoneStore, wholeRegion } from './store-fixture.ts'
+import { openSingleStore, wholeRegion } from './store-fixture.ts'
 
 const voter = { id: 3, storeId: 1, role: 'voter' } as const
 
@@ -22,30 +22,33 @@ async function newEngine(storeId = 1): Promise<KvEngine> {
 describe('a store does not open', () => {
   it('if its log was swapped with that of another store', async () => {
     const [engine, log] = [await newEngine(1), createMemoryRaftLog()]
-    await (await openLoneStore(engine, log)).close()
+    await (await openSingleStore(engine, log)).close()
     const other = createMemoryRaftLog()
     const owner = encodeStoreIdent({ clusterId: 7n, storeId: 2 })
     await other.write([{ type: 'put', regionId: 0, key: Uint8Array.of(1), value: owner }], { sync: true })
-    await expect(openLoneStore(engine, other)).rejects.toMatchObject({ code: 'RAFTSTORE_FOREIGN_LOG', ownerStoreId: 2 })
+    await expect(openSingleStore(engine, other)).rejects.toMatchObject({
+      code: 'RAFTSTORE_LOG_MISMATCH',
+      ownerStoreId: 2,
+    })
     // With its own log it opens as before.
-    await (await openLoneStore(engine, log)).close()
+    await (await openSingleStore(engine, log)).close()
   })
 
   it('if its log has lost committed entries', async () => {
     const engine = await newEngine()
-    const store = await openLoneStore(engine, createMemoryRaftLog())
+    const store = await openSingleStore(engine, createMemoryRaftLog())
     await store.awaitSoleLeaders()
     await store.close()
-    await expect(openLoneStore(engine, createMemoryRaftLog())).rejects.toMatchObject({ code: 'RAFTSTORE_LOG_LOST' })
+    await expect(openSingleStore(engine, createMemoryRaftLog())).rejects.toMatchObject({ code: 'RAFTSTORE_LOG_LOST' })
   })
 
   it('if its log has a gap that hides later entries', async () => {
     const [engine, log] = [await newEngine(), createMemoryRaftLog()]
-    const store = await openLoneStore(engine, log)
+    const store = await openSingleStore(engine, log)
     await store.awaitSoleLeaders()
     await store.close()
     await log.write([{ type: 'compact', regionId: 1, index: log.lastIndex(1)! + 1 }], { sync: true })
-    await expect(openLoneStore(engine, log)).rejects.toMatchObject({ code: 'RAFTSTORE_LOG_LOST', regionId: 1 })
+    await expect(openSingleStore(engine, log)).rejects.toMatchObject({ code: 'RAFTSTORE_LOG_LOST', regionId: 1 })
   })
 })
 
@@ -54,7 +57,7 @@ describe('a message is dropped', () => {
   const stranger = { id: 9, storeId: 5, role: 'voter' } as const
 
   it('if it is for another store, an older peer, or an unknown region', async () => {
-    const store = await openLoneStore(await newEngine(), createMemoryRaftLog())
+    const store = await openSingleStore(await newEngine(), createMemoryRaftLog())
     await store.awaitSoleLeaders()
     const replica = store.replicas.get(1)!
     const { term } = replica
@@ -73,7 +76,7 @@ describe('a message is dropped', () => {
   })
 
   it('if it is a response from a peer whose addition has not been applied locally', async () => {
-    const store = await openLoneStore(await newEngine(), createMemoryRaftLog())
+    const store = await openSingleStore(await newEngine(), createMemoryRaftLog())
     await store.awaitSoleLeaders()
     let failure: Error | undefined
     void store.failed.then((error) => {
@@ -81,9 +84,9 @@ describe('a message is dropped', () => {
     })
     const { term } = store.replicas.get(1)!
     for (const type of ['append-response', 'heartbeat-response', 'read-index-response'] as const) {
-      const answer = newMessage(type, voter.id, stranger.id, term, { index: 1 })
+      const response = newMessage(type, voter.id, stranger.id, term, { index: 1 })
       store.receive(
-        anyPeerMessage(answer, { regionId: 1, from: stranger, to: voter, epoch: { confVer: 9, version: 9 } }),
+        anyPeerMessage(response, { regionId: 1, from: stranger, to: voter, epoch: { confVer: 9, version: 9 } }),
       )
     }
     await settled()
@@ -96,7 +99,7 @@ describe('a message is dropped', () => {
     const engine = createMemoryEngine()
     const region = { ...wholeRegion([voter]), epoch: { confVer: 5, version: 1 } }
     await prepareRegions(engine, [region])
-    const store = await openLoneStore(engine, createMemoryRaftLog(), sent)
+    const store = await openSingleStore(engine, createMemoryRaftLog(), sent)
     await store.awaitSoleLeaders()
     const { term } = store.replicas.get(1)!
     store.receive(anyPeerMessage(vote, { regionId: 1, from: stranger, to: voter, epoch: { confVer: 4, version: 1 } }))
@@ -109,7 +112,7 @@ describe('a message is dropped', () => {
 })
 
 it('a tombstone message destroys a stale peer even if it names another role', async () => {
-  const store = await openLoneStore(await newEngine(), createMemoryRaftLog())
+  const store = await openSingleStore(await newEngine(), createMemoryRaftLog())
   await store.awaitSoleLeaders()
   const to = { ...voter, role: 'learner' } as const
   const epoch = { confVer: 9, version: 1 }

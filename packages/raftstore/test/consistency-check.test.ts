@@ -1,7 +1,7 @@
 import { emptyBytes, type KvEngine } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
 import { simulatedClock } from '@stratakv/testkit'
-import { createTwinChecksum } from '@stratakv/wasm'
+import { createReferenceChecksum } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
 import { InconsistentReplicaError } from '../src/index.ts'
 import { ConsistencyCheck } from '../src/store/consistency-check.ts'
@@ -20,7 +20,7 @@ function startCheck(engine: KvEngine = createMemoryEngine()) {
     {
       engine,
       clock,
-      checksum: createTwinChecksum(),
+      checksum: createReferenceChecksum(),
       replicas: new ReplicaTable(),
       onFailed: (error) => failures.push(error),
     },
@@ -38,7 +38,7 @@ describe("the leader's hash", () => {
       check.verify(region.id, 7, emptyHash)
       await clock.advance(100)
       expect(failures).toEqual([])
-      expect(check.agreedCount).toBe(1)
+      expect(check.passedCount).toBe(1)
       await check.close()
     }
   })
@@ -69,7 +69,7 @@ describe("the leader's hash", () => {
     check.verify(region.id, 9, Uint8Array.of(1, 2, 3, 4))
     await clock.advance(100)
     expect(failures).toEqual([])
-    expect(check.agreedCount).toBe(0)
+    expect(check.passedCount).toBe(0)
     await check.close()
   })
 })

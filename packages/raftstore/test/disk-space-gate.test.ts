@@ -18,18 +18,18 @@ const others: readonly Modify[][] = [
 it('below the reserve, new data is rejected but writes that finish transactions or free space pass', () => {
   const gate = new DiskSpaceGate({ reserveBytes: 1000 })
   gate.report(999)
-  for (const changes of newData) expect(gate.refusal(changes)).toMatch(/storage.reserve-space/)
-  for (const changes of others) expect(gate.refusal(changes)).toBeUndefined()
+  for (const changes of newData) expect(gate.rejectionReason(changes)).toMatch(/storage.reserve-space/)
+  for (const changes of others) expect(gate.rejectionReason(changes)).toBeUndefined()
   gate.report(1000)
-  for (const changes of newData) expect(gate.refusal(changes)).toBeUndefined()
+  for (const changes of newData) expect(gate.rejectionReason(changes)).toBeUndefined()
 })
 
 it('every copy of the bytes written between two reports is counted', () => {
   const gate = new DiskSpaceGate({ reserveBytes: 1000 })
   gate.report(2000)
-  gate.wrote(333)
+  gate.recordWrite(333)
   expect(gate.isLow).toBe(false)
-  gate.wrote(1)
+  gate.recordWrite(1)
   expect(gate.isLow).toBe(true)
   gate.report(1700)
   expect(gate.isLow).toBe(false)
@@ -38,6 +38,6 @@ it('every copy of the bytes written between two reports is counted', () => {
 it('a reserve of 0 rejects nothing, even if more was written than was free', () => {
   const gate = new DiskSpaceGate({ reserveBytes: 0 })
   gate.report(1000)
-  gate.wrote(1000)
-  for (const changes of [...newData, ...others]) expect(gate.refusal(changes)).toBeUndefined()
+  gate.recordWrite(1000)
+  for (const changes of [...newData, ...others]) expect(gate.rejectionReason(changes)).toBeUndefined()
 })

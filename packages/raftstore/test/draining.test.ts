@@ -37,7 +37,7 @@ function targetOf(id: number): ApplyTarget {
   const region: Region = { id, startKey: new Uint8Array(0), endKey: new Uint8Array(0), epoch, peers: [] }
   const position = { index: 5, term: 5 }
   const state = { region, progress: { applied: position, truncated: position }, merging: undefined }
-  return { state, isMerged: false, onDecided: () => {}, commandAt: () => undefined, onApplied: () => {} }
+  return { state, isMerged: false, onStaged: () => {}, commandAt: () => undefined, onApplied: () => {} }
 }
 
 /** An apply loop whose batches hold one entry each. */
@@ -55,7 +55,7 @@ function heldLoop() {
       reserveSplit: () => true,
       targetOf: () => undefined,
       onDeleted: () => {},
-      answersEarly: () => true,
+      shouldAckEarly: () => true,
     },
     { maxBatchBytes: 1 },
   )

@@ -1,6 +1,6 @@
 import * as eraftpb from '@stratakv/proto/eraftpb'
 import { type Entry, newMessage } from '@stratakv/raft'
-import { decodeEntry, encodeEntry, entryToMessage, putEntryHead } from '@stratakv/raft/wire'
+import { decodeEntry, encodeEntry, entryToMessage, putEntryHeader } from '@stratakv/raft/wire'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { decodePeerMessage, encodePeerMessage } from '../src/wire/peer-message-record.ts'
@@ -41,7 +41,7 @@ it('the data of a write is not copied again for the log, by the leader or by a f
   const [key, value] = [new Uint8Array(20).fill(1), new Uint8Array(1000).fill(2)]
   const { data } = encodeWrite({ confVer: 1, version: 1 }, [{ type: 'put', cf: 'default', key, value }])!
   const [term, index] = [7, Number.MAX_SAFE_INTEGER]
-  putEntryHead(data, term, index)
+  putEntryHeader(data, term, index)
   const proposed: Entry = { type: 'normal', term, index, data, context: noBytes }
   const epoch = { confVer: 1, version: 1 }
   const [from, to] = [{ id: 1, storeId: 1, role: 'voter' } as const, { id: 2, storeId: 2, role: 'voter' } as const]

@@ -11,7 +11,6 @@ const steps = {
 export type FailingStep = keyof typeof steps
 
 export const failingSteps = Object.keys(steps) as readonly FailingStep[]
-export const failingEngineSteps = failingSteps.filter((step) => steps[step].at === 'engine')
 
 /** Makes every later write to one of the two engines fail. Returns a function that undoes this. */
 export function failAt(step: string, engines: { readonly engine: KvEngine; readonly logEngine?: RaftLogEngine }) {

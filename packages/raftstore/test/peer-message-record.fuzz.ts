@@ -7,7 +7,7 @@ import { anyPeerMessage } from './peer-messages.ts'
 
 export const peerMessageTarget: FuzzTarget<PeerMessage> = {
   name: 'raftstore/peer-message',
-  refusals: [PeerMessageError],
+  expectedErrors: [PeerMessageError],
   seeds: () => [
     encodePeerMessage(anyPeerMessage(newMessage('heartbeat', 4, 3, 6, { commit: 9 }))),
     encodePeerMessage(

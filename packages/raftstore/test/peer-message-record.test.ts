@@ -58,7 +58,7 @@ describe('the wire format of a peer message', () => {
     expect(() => decodePeerMessage(new Uint8Array(0))).toThrow(/region id is missing/)
     expect(() => decodePeerMessage(Uint8Array.of(0x08, 5))).toThrow(/sender or the receiver is missing/)
     expect(() => decodePeerMessage(encodePeerMessage(anyPeerMessage(messages[0]!, { regionId: 0 })))).toThrow(
-      /no region/,
+      /region id is missing/,
     )
     expect(() => encodePeerMessage(anyPeerMessage(newMessage('hup', 3, 3, 0)))).toThrow(/is local to a node/)
   })

@@ -4,16 +4,16 @@ import { Proposals } from '../src/replica/proposals.ts'
 
 let proposals: Proposals
 /** The outcome of each proposal, by the `index@term` of its entry. */
-let told: Record<string, string>
+let outcomes: Record<string, string>
 
 beforeEach(() => {
   proposals = new Proposals()
-  told = {}
+  outcomes = {}
 })
 
 function propose(index: number, term: number): void {
   const settle = (error?: Error) => {
-    told[`${index}@${term}`] ??= error?.constructor.name ?? 'written'
+    outcomes[`${index}@${term}`] ??= error?.constructor.name ?? 'written'
   }
   proposals.push({ index, term, proposedAt: 0, command: undefined, onStage: undefined, settle })
 }
@@ -29,7 +29,7 @@ describe('proposals of a leader that was deposed', () => {
   it('are all lost when an entry of a later term is applied at the index of the first', () => {
     for (const index of [7, 8, 9]) propose(index, 5)
     apply(7, 6)
-    expect(told).toEqual({ '7@5': lost, '8@5': lost, '9@5': lost })
+    expect(outcomes).toEqual({ '7@5': lost, '8@5': lost, '9@5': lost })
     expect(proposals.count).toBe(0)
   })
 
@@ -37,29 +37,29 @@ describe('proposals of a leader that was deposed', () => {
     for (const index of [7, 8, 9]) propose(index, 5)
     apply(7, 5)
     apply(8, 6)
-    expect(told).toEqual({ '7@5': 'written', '8@5': lost, '9@5': lost })
+    expect(outcomes).toEqual({ '7@5': 'written', '8@5': lost, '9@5': lost })
   })
 
   it('stay pending when it leads again with a shorter log, because a third peer may still have them and win', () => {
     for (const index of [7, 8]) propose(index, 5)
     propose(7, 7)
-    expect([told, proposals.count]).toEqual([{}, 3])
+    expect([outcomes, proposals.count]).toEqual([{}, 3])
     apply(7, 5)
-    expect(told).toEqual({ '7@5': 'written', '7@7': lost })
+    expect(outcomes).toEqual({ '7@5': 'written', '7@7': lost })
     apply(8, 5)
-    expect([told['8@5'], proposals.count]).toEqual(['written', 0])
+    expect([outcomes['8@5'], proposals.count]).toEqual(['written', 0])
   })
 
   it('are lost when it leads again and its new entry is applied in their place', () => {
     for (const index of [7, 8]) propose(index, 5)
     propose(7, 7)
     apply(7, 7)
-    expect(told).toEqual({ '7@5': lost, '8@5': lost, '7@7': 'written' })
+    expect(outcomes).toEqual({ '7@5': lost, '8@5': lost, '7@7': 'written' })
   })
 })
 
 it('are unknown if a snapshot covers them, and lost if they cannot follow it', () => {
   for (const index of [7, 8, 9]) propose(index, 5)
   proposals.restored({ index: 8, term: 6 }, new WriteOutcomeUnknownError(1, 'replica-gone'))
-  expect(told).toEqual({ '7@5': unknown, '8@5': lost, '9@5': lost })
+  expect(outcomes).toEqual({ '7@5': unknown, '8@5': lost, '9@5': lost })
 })

@@ -3,7 +3,7 @@ import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { describe, expect, it } from 'vitest'
 import { DiskSpaceGate, prepareRegions, RaftKv, type RaftStore } from '../src/index.ts'
 import { failAt, failingSteps } from './failing-engines.ts'
-import { openLoneStore, wholeRegion } from './store-fixture.ts'
+import { openSingleStore, wholeRegion } from './store-fixture.ts'
 
 const entryMaxBytes = 64 * 1024
 
@@ -17,7 +17,7 @@ describe('RaftKv over a region with one voter', () => {
         await prepareRegions(engine, [region])
         let store: RaftStore
         const open = async () => {
-          store = await openLoneStore(engine, logEngine)
+          store = await openSingleStore(engine, logEngine)
           await store.awaitSoleLeaders()
           return new RaftKv(
             { store, diskSpace: new DiskSpaceGate({ reserveBytes: 0 }) },
@@ -25,14 +25,14 @@ describe('RaftKv over a region with one voter', () => {
           )
         }
         const kv = await open()
-        let mend = () => {}
+        let repair = () => {}
         const faults = {
           failAt(step: string) {
-            mend = failAt(step, { engine, logEngine })
+            repair = failAt(step, { engine, logEngine })
           },
           async reopen() {
             await store.close()
-            mend()
+            repair()
             return open()
           },
         }

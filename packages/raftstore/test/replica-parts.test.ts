@@ -1,11 +1,11 @@
 import { GiB, MiB, type RaftLogChange, type RaftLogEngine, seededRandom } from '@stratakv/core'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { expect, it } from 'vitest'
-import { RegionFigures } from '../src/agent/region-figures.ts'
 import { prepareRegions } from '../src/index.ts'
 import { PendingReads } from '../src/replica/pending-reads.ts'
 import { LogWriter } from '../src/store/log-writer.ts'
-import { openLoneStore, wholeRegion } from './store-fixture.ts'
+import { RegionStats } from '../src/worker/region-stats.ts'
+import { openSingleStore, wholeRegion } from './store-fixture.ts'
 
 const region = wholeRegion([{ id: 3, storeId: 1, role: 'voter' }])
 
@@ -41,12 +41,12 @@ it('a replica read waits for its own read index, whatever a later read was given
   const pending = new PendingReads(seededRandom(1))
   const served: string[] = []
   const [first, second] = ['first', 'second'].map((name) => {
-    pending.add({ askedAt: 0, settle: () => served.push(name) })
-    return pending.takeQuestion()
+    pending.add({ requestedAt: 0, settle: () => served.push(name) })
+    return pending.takeRequest()
   })
-  pending.answer(second!, 10, () => new Error())
+  pending.onResponse(second!, 10, () => new Error())
   pending.applied(10)
-  pending.answer(first!, 12, () => new Error())
+  pending.onResponse(first!, 12, () => new Error())
   pending.applied(11)
   expect(served).toEqual(['second'])
   pending.applied(12)
@@ -54,11 +54,11 @@ it('a replica read waits for its own read index, whatever a later read was given
 })
 
 it('a peer that leads again counts the writes that it applied as a follower in the region size', () => {
-  const stats = new RegionFigures()
+  const stats = new RegionStats()
   const replica = { region, bytesWritten: 0, keysWritten: 0, bytesRead: 0, keysRead: 0, restoredEpoch: undefined }
-  stats.measured(replica, { sizeBytes: 100, keyCount: 1 }, 0)
+  stats.recordSize(replica, { sizeBytes: 100, keyCount: 1 }, 0)
   replica.bytesWritten = 5000
-  stats.beginLeading(replica)
+  stats.onBecomeLeader(replica)
   expect([stats.take(replica, 1).approximateSizeBytes, stats.grownBytes(replica)]).toEqual([5100, 5000])
 })
 
@@ -76,6 +76,6 @@ it('no replica campaigns before all are loaded, because it could apply a merge w
     if (regionId === 2) writtenMeanwhile.push(log.regions())
     return get(regionId, name)
   }
-  await (await openLoneStore(engine, log)).close()
+  await (await openSingleStore(engine, log)).close()
   expect(writtenMeanwhile).toEqual([[]])
 })

@@ -1,4 +1,4 @@
-import { below, compareBytes, keyInRange, type Region, type SeededRandom, seededRandom } from '@stratakv/core'
+import { compareBytes, keyInRange, type Region, randomBelow, type SeededRandom, seededRandom } from '@stratakv/core'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import type { Replica } from '../src/replica/replica.ts'
@@ -7,12 +7,12 @@ import { ReplicaTable } from '../src/store/replica-table.ts'
 const seedCount = 50
 
 function anyKey(random: SeededRandom): Uint8Array {
-  return Uint8Array.from({ length: below(random, 4) }, () => 0x61 + below(random, 3))
+  return Uint8Array.from({ length: randomBelow(random, 4) }, () => 0x61 + randomBelow(random, 3))
 }
 
 /** Up to nine adjacent regions, some of which have no local replica. */
 function anyRegions(random: SeededRandom): Region[] {
-  const keys = Array.from({ length: 1 + below(random, 8) }, () => anyKey(random)).sort(compareBytes)
+  const keys = Array.from({ length: 1 + randomBelow(random, 8) }, () => anyKey(random)).sort(compareBytes)
   const bounds = keys.filter((key, at) => key.length > 0 && (at === 0 || compareBytes(keys[at - 1]!, key) !== 0))
   const none = new Uint8Array(0)
   const starts = [none, ...bounds]
@@ -20,7 +20,7 @@ function anyRegions(random: SeededRandom): Region[] {
   const all = starts.map((startKey, at): Region => {
     return { id: at + 1, startKey, endKey: starts[at + 1] ?? none, epoch: { confVer: 1, version: 1 }, peers }
   })
-  return all.filter(() => below(random, 4) > 0)
+  return all.filter(() => randomBelow(random, 4) > 0)
 }
 
 describe('the regions of a store by key', () => {
@@ -28,7 +28,7 @@ describe('the regions of a store by key', () => {
     await forSeeds(seedCount, async (_seed, random) => {
       const regions = anyRegions(random)
       const table = new ReplicaTable()
-      for (const region of regions.toSorted(() => below(random, 3) - 1)) {
+      for (const region of regions.toSorted(() => randomBelow(random, 3) - 1)) {
         table.add({ regionId: region.id, region } as Replica)
       }
       const ids = (found: readonly Region[]) => found.map(({ id }) => id)
@@ -36,7 +36,7 @@ describe('the regions of a store by key', () => {
         const key = anyKey(random)
         const naive = regions.filter(({ startKey, endKey }) => keyInRange(key, startKey, endKey))
         const endKey = Uint8Array.of(...key, 0)
-        expect(ids(table.occupantsOf({ startKey: key, endKey }).map(({ region }) => region))).toEqual(ids(naive))
+        expect(ids(table.overlapping({ startKey: key, endKey }).map(({ region }) => region))).toEqual(ids(naive))
         const before = regions.filter(({ startKey }) => compareBytes(startKey, key) < 0)
         expect(ids(table.before({ startKey: key }, 3))).toEqual(ids(before.reverse().slice(0, 3)))
       }
@@ -55,9 +55,9 @@ describe('the regions of a store by key', () => {
     expect([table.get(region!.id), [...table.values()]]).toEqual([undefined, []])
     expect([
       table.occupant(region!.id),
-      table.occupantsOf({ startKey: region!.startKey, endKey: region!.endKey }),
+      table.overlapping({ startKey: region!.startKey, endKey: region!.endKey }),
     ]).toEqual([replica, [replica]])
-    table.bury(region!.peers[0], { region: region!, restoredEpoch: undefined, mergedInto: undefined })
+    table.markTombstone(region!.peers[0], { region: region!, restoredEpoch: undefined, mergedInto: undefined })
     finish()
     await table.settled()
     expect([table.isChanging(region!.id), table.occupant(region!.id)]).toEqual([false, undefined])

@@ -2,16 +2,16 @@ import { type FileSystem, seededRandom } from '@stratakv/core'
 import { createMemoryDisk, createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { newMessage } from '@stratakv/raft'
 import { settled, simulatedClock } from '@stratakv/testkit'
-import { createTwinChecksum } from '@stratakv/wasm'
+import { createReferenceChecksum } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
-import { SnapshotExchange } from '../src/snapshot/snapshot-exchange.ts'
+import { SnapshotManager } from '../src/snapshot/snapshot-manager.ts'
 import { snapshotChunks } from '../src/snapshot/snapshot-source.ts'
 import { SnapshotSpool } from '../src/snapshot/snapshot-spool.ts'
 import { encodeSnapshotData } from '../src/wire/snapshot-record.ts'
 import { anyPeerMessage } from './peer-messages.ts'
 import { wholeRegion } from './store-fixture.ts'
 
-const checksum = createTwinChecksum()
+const checksum = createReferenceChecksum()
 const region = wholeRegion([{ id: 4, storeId: 2, role: 'voter' }])
 const name = { regionId: region.id, index: 10, term: 5 }
 
@@ -39,7 +39,7 @@ describe('a completely received snapshot', () => {
     const fileSystem = createMemoryDisk({ random: seededRandom(1) })
     const spool = await spooled(fileSystem)
     const failures: Error[] = []
-    const exchange = new SnapshotExchange(
+    const manager = new SnapshotManager(
       {
         engine: createMemoryEngine(),
         logEngine: createMemoryRaftLog(),
@@ -47,7 +47,7 @@ describe('a completely received snapshot', () => {
         checksum,
         spool,
         transport: { send() {}, sendSnapshot() {} },
-        obstaclesTo: () => ({ obstacles: [], replaced: [] }),
+        overlapsWith: () => ({ blockers: [], replaced: [] }),
         onFailed: (error) => failures.push(error),
       },
       { chunkBytes: 100 },
@@ -55,14 +55,14 @@ describe('a completely received snapshot', () => {
     const confState = { voters: [4], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
     const snapshot = { index: name.index, term: name.term, confState, data: encodeSnapshotData(region) }
     const message = anyPeerMessage(newMessage('snapshot', 3, 4, 5, { snapshot }), { regionId: region.id })
-    exchange.stepped(message, snapshot)
-    exchange.stepped(message, undefined)
+    manager.afterStep(message, snapshot)
+    manager.afterStep(message, undefined)
     await settled()
     expect(await spool.has(name)).toBe(true)
-    exchange.forget(region.id)
+    manager.forget(region.id)
     // Two concurrent removals: the later one finds no file and does not fail.
-    exchange.discard(message)
-    exchange.discard(message)
+    manager.discard(message)
+    manager.discard(message)
     await settled()
     expect(await spool.has(name)).toBe(false)
     expect(failures).toEqual([])

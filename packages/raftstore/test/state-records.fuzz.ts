@@ -27,7 +27,7 @@ const region: Region = {
 
 export const regionStateTarget: FuzzTarget<Region | undefined> = {
   name: 'raftstore/region-state',
-  refusals: [StateRecordError],
+  expectedErrors: [StateRecordError],
   seeds: () => [encodeRegionState(region), encodeRegionState({ ...region, peers: region.peers.slice(1) })],
   decode: (input) => decodeRegionState(key, input),
   check(decoded) {
@@ -39,7 +39,7 @@ export const regionStateTarget: FuzzTarget<Region | undefined> = {
 
 export const preparedRegionTarget: FuzzTarget<Region> = {
   name: 'raftstore/prepared-region',
-  refusals: [StateRecordError],
+  expectedErrors: [StateRecordError],
   seeds: () => [encodePreparedRegion(region)],
   decode: (input) => decodePreparedRegion(key, input),
   check(decoded) {
@@ -50,7 +50,7 @@ export const preparedRegionTarget: FuzzTarget<Region> = {
 
 export const storeIdentTarget: FuzzTarget<StoreIdentity> = {
   name: 'raftstore/store-ident',
-  refusals: [StateRecordError],
+  expectedErrors: [StateRecordError],
   seeds: () => [encodeStoreIdent({ clusterId: 2n ** 63n + 5n, storeId: 17 })],
   decode: (input) => decodeStoreIdent(key, input),
   check: (decoded) => deepStrictEqual(decodeStoreIdent(key, encodeStoreIdent(decoded)), decoded),

@@ -44,9 +44,9 @@ describe('state records', () => {
 
   it('name the key when they are corrupt', () => {
     const key = regionStateKey(2)
-    for (const damaged of [Uint8Array.of(0x12, 0xff), Uint8Array.of(0x08, 0x01), emptyBytes]) {
-      expect(() => decodeRegionState(key, damaged)).toThrow(StateRecordError)
-      expect(() => decodeRegionState(key, damaged)).toThrow(/0103000000000000000201/)
+    for (const corrupt of [Uint8Array.of(0x12, 0xff), Uint8Array.of(0x08, 0x01), emptyBytes]) {
+      expect(() => decodeRegionState(key, corrupt)).toThrow(StateRecordError)
+      expect(() => decodeRegionState(key, corrupt)).toThrow(/0103000000000000000201/)
     }
     expect(() => decodeStoreIdent(key, emptyBytes)).toThrow(StateRecordError)
   })

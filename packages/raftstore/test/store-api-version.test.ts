@@ -11,7 +11,7 @@ import {
 import { describe, expect, it } from 'vitest'
 import { decodeStoreApiVersion, encodeStoreIdent } from '../src/state-records.ts'
 import { checkApiVersionSwitch } from '../src/store-api-version.ts'
-import { openLoneStore, wholeRegion } from './store-fixture.ts'
+import { openSingleStore, wholeRegion } from './store-fixture.ts'
 
 const versions: readonly ApiVersionName[] = ['V1', 'V1ttl', 'V2']
 const bytes = (text: string) => new TextEncoder().encode(text)
@@ -65,7 +65,7 @@ describe('switching the API version', () => {
   it('is rejected for an acknowledged write that the engine lost in a crash', async () => {
     const [engine, logEngine] = [createMemoryEngine(), createMemoryRaftLog()]
     await prepareRegions(engine, [wholeRegion([{ id: 3, storeId: 1, role: 'voter' }])])
-    const store = await openLoneStore(engine, logEngine)
+    const store = await openSingleStore(engine, logEngine)
     await store.awaitSoleLeaders()
     await store.awaitApplied()
     // From now on engine writes are dropped, as if the machine had crashed before it was synced.

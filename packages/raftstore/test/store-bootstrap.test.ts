@@ -61,7 +61,7 @@ interface CrashPoint {
   /** Counts the durable steps of a start from 1. */
   readonly step: number
   /** `lost`: the step did not happen. `unacknowledged`: it happened, but its response was lost. */
-  readonly fate: 'lost' | 'unheard'
+  readonly outcome: 'lost' | 'unacknowledged'
 }
 
 /** Records the names of the durable steps of a start, in order, and crashes at `at`. */
@@ -69,11 +69,11 @@ function crashing(engine: KvEngine, pd: PlacementDriver, at: CrashPoint | undefi
   const taken: string[] = []
   const take = async <T>(name: string, run: () => Promise<T>): Promise<T> => {
     taken.push(name)
-    const isHere = at?.step === taken.length
-    if (isHere && at.fate === 'lost') throw new Crash(name)
-    const answer = await run()
-    if (isHere) throw new Crash(name)
-    return answer
+    const isCrashPoint = at?.step === taken.length
+    if (isCrashPoint && at.outcome === 'lost') throw new Crash(name)
+    const response = await run()
+    if (isCrashPoint) throw new Crash(name)
+    return response
   }
   const nameOf = (changes: readonly KeyChange[]) =>
     changes.map(({ type, cf, key }) => `${type} ${cf} ${Buffer.from(key).toString('hex')}`).join(', ')
@@ -129,9 +129,9 @@ describe('the first start of a store', () => {
   })
 
   for (let step = 1; step <= 7; step++) {
-    for (const fate of ['lost', 'unheard'] as const) {
-      it(`is finished by the next start after a crash at step ${step} (${fate})`, async () => {
-        const { disk, engine, outcome } = await firstStart({ step, fate })
+    for (const effect of ['lost', 'unacknowledged'] as const) {
+      it(`is finished by the next start after a crash at step ${step} (${effect})`, async () => {
+        const { disk, engine, outcome } = await firstStart({ step, outcome: effect })
         expect(outcome).toBeInstanceOf(Crash)
         const pd = await openPd(disk)
         const { identity, regions } = await openStore(engine, pd)
@@ -180,10 +180,10 @@ describe('a store that does not belong to the cluster', () => {
   it('is rejected with both cluster ids if its data belongs to another cluster', async () => {
     const { engine, outcome } = await firstStart()
     const other = await openPd(newDisk(), 2)
-    const refusal = await openStore(engine, other).catch((error: unknown) => error)
-    expect(refusal).toBeInstanceOf(ClusterIdMismatchError)
+    const rejection = await openStore(engine, other).catch((error: unknown) => error)
+    expect(rejection).toBeInstanceOf(ClusterIdMismatchError)
     const { clusterId } = (outcome as { identity: { clusterId: bigint } }).identity
-    expect(refusal).toMatchObject({ localClusterId: clusterId, remoteClusterId: other.id })
+    expect(rejection).toMatchObject({ localClusterId: clusterId, remoteClusterId: other.id })
     // Nothing was written on either side.
     expect(await other.isBootstrapped()).toBe(false)
     expect(await loadRegions(engine)).toHaveLength(1)
@@ -193,9 +193,9 @@ describe('a store that does not belong to the cluster', () => {
   it('is rejected with instructions if its directory was deleted, and is not registered', async () => {
     const { disk } = await firstStart()
     const pd = await openPd(disk)
-    const refusal = await openStore(createMemoryEngine(), pd).catch((error: unknown) => error)
-    expect(refusal).toBeInstanceOf(DuplicateStoreAddressError)
-    expect(String(refusal)).toContain('remove it first')
+    const rejection = await openStore(createMemoryEngine(), pd).catch((error: unknown) => error)
+    expect(rejection).toBeInstanceOf(DuplicateStoreAddressError)
+    expect(String(rejection)).toContain('remove it first')
     expect((await pd.stores({ includeTombstones: true })).map(({ id }) => id)).toEqual([1])
     await pd.close()
   })
@@ -217,10 +217,10 @@ describe('a store that does not belong to the cluster', () => {
       const cf = key === storeIdentKey ? 'default' : 'raft'
       await engine.write([{ type: 'put', cf, key, value: Uint8Array.of(0xff) }], { sync: true })
       const pd = await openPd(disk)
-      const refusal = await openStore(engine, pd).catch((error: unknown) => error)
-      expect(refusal).toBeInstanceOf(StateRecordError)
-      expect(String(refusal).toLowerCase()).toContain(hex(key))
-      expect(String(refusal)).toContain('restore the data directory from a backup')
+      const rejection = await openStore(engine, pd).catch((error: unknown) => error)
+      expect(rejection).toBeInstanceOf(StateRecordError)
+      expect(String(rejection).toLowerCase()).toContain(hex(key))
+      expect(String(rejection)).toContain('restore the data directory from a backup')
       await pd.close()
     }
   })

@@ -3,7 +3,7 @@ import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { describe, expect, it } from 'vitest'
 import { DiskSpaceGate, prepareRegions, RaftKv } from '../src/index.ts'
 import { LogWriter } from '../src/store/log-writer.ts'
-import { openLoneStore, wholeRegion } from './store-fixture.ts'
+import { openSingleStore, wholeRegion } from './store-fixture.ts'
 
 /** A store whose log engine can be made to fail. */
 async function startStore(fault: () => Error = () => new FileIoError('sync', '/raft', 'EIO')) {
@@ -15,7 +15,7 @@ async function startStore(fault: () => Error = () => new FileIoError('sync', '/r
     return write(changes, options)
   }
   await prepareRegions(engine, [wholeRegion([{ id: 3, storeId: 1, role: 'voter' }])])
-  const store = await openLoneStore(engine, logEngine)
+  const store = await openSingleStore(engine, logEngine)
   const kv = new RaftKv({ store, diskSpace: new DiskSpaceGate({ reserveBytes: 0 }) }, { raftEntryMaxBytes: 1024 })
   return { store, kv, state }
 }

@@ -9,7 +9,7 @@ import {
   systemClock,
 } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
-import { createTwinChecksum } from '@stratakv/wasm'
+import { createReferenceChecksum } from '@stratakv/wasm'
 import { type PeerMessage, RaftStore, type RaftStoreOptions } from '../src/index.ts'
 
 export function wholeRegion(peers: readonly Peer[]): Region {
@@ -30,15 +30,15 @@ export function anyStoreOptions(
     maxMessageBytes: 64 * 1024,
     maxInflightCount: 16,
     maxApplyingBytes: 256 * 1024,
-    hibernation: { isOn: false, staleCheckTicks: 50 },
+    hibernation: { isEnabled: false, staleCheckTicks: 50 },
     storeIoPoolSize: 1,
     maxApplyBatchBytes: 64 * 1024,
     applyDelayMs: 5,
-    consistencyCheckMs: 0,
-    logCompactSyncMs: 200,
-    logPurgeMs: 1000,
+    consistencyCheckIntervalMs: 0,
+    logCompactSyncIntervalMs: 200,
+    logPurgeIntervalMs: 1000,
     logGc: { intervalMs: 300, threshold: 50, maxCount: 10_000, maxBytes: 1024 * 1024, maxReserveRounds: 6 },
-    merge: { checkMs: 200, maxLogGap: 10, maxEntryBytes: 64 * 1024 },
+    merge: { checkIntervalMs: 200, maxLogGap: 10, maxEntryBytes: 64 * 1024 },
     snapshotDirectory: '/snapshots',
     snapshotChunkBytes: 1024,
     ...options,
@@ -46,7 +46,7 @@ export function anyStoreOptions(
 }
 
 /** Opens store 1 on the system's clock. Its messages to other stores are added to `sent`. */
-export function openLoneStore(
+export function openSingleStore(
   engine: KvEngine,
   logEngine: RaftLogEngine,
   sent: PeerMessage[] = [],
@@ -56,7 +56,7 @@ export function openLoneStore(
       engine,
       logEngine,
       fileSystem: createMemoryDisk({ random: seededRandom(1) }),
-      checksum: createTwinChecksum(),
+      checksum: createReferenceChecksum(),
       transport: { send: (message) => sent.push(message), sendSnapshot() {} },
       clock: systemClock(),
       random: seededRandom(1),

@@ -2,11 +2,11 @@ import { resolve } from 'node:path'
 import { checkArgument, EngineCorruptionError, is } from '@stratakv/core'
 import { type Entry, EntryRead } from './entry-read.ts'
 import { checkFormat, checkManifest } from './open-database.ts'
-import { makeDatabase, type RocksdbDatabase, walRecoveryMode } from './rocksdb-binding.ts'
+import { createDatabase, type RocksdbDatabase, walRecoveryMode } from './rocksdb-binding.ts'
 import { fromRocksdbError } from './rocksdb-errors.ts'
 
 /** A corruption found in a database. */
-export interface RocksdbDamage {
+export interface RocksdbCorruption {
   /**
    * Where the corruption is. `log`: in a WAL; on open, everything after it is dropped. `tables`: in an SST file or the
    * MANIFEST. `format`: the directory has no database of this engine.
@@ -23,7 +23,7 @@ export interface RocksdbDamage {
 
 /** The corruption that was found, and how much data was read. */
 export interface RocksdbInspection {
-  readonly damage: readonly RocksdbDamage[]
+  readonly corruptions: readonly RocksdbCorruption[]
   readonly entryCount: number
   readonly byteCount: number
 }
@@ -45,19 +45,20 @@ export async function inspectRocksdb(
   checkArgument('directory', directory, is.string)
   checkArgument('onProgress', onProgress, is.function)
   const path = resolve(directory)
-  const damage: RocksdbDamage[] = []
+  const corruptions: RocksdbCorruption[] = []
   try {
     await checkManifest(path)
   } catch (error) {
-    if (error instanceof EngineCorruptionError) return { damage: [inTables(error)], entryCount: 0, byteCount: 0 }
+    if (error instanceof EngineCorruptionError)
+      return { corruptions: [tableCorruption(error)], entryCount: 0, byteCount: 0 }
     throw fromRocksdbError(path, 'inspect', error)
   }
-  const opened = await openAsStrictlyAsItGoes(path)
-  damage.push(...opened.damage)
-  if (opened.db === undefined) return { damage, entryCount: 0, byteCount: 0 }
+  const opened = await openInStrictestMode(path)
+  corruptions.push(...opened.corruptions)
+  if (opened.db === undefined) return { corruptions, entryCount: 0, byteCount: 0 }
   try {
     const read = await readAll(opened.db, path, onProgress)
-    return { ...read, damage: [...damage, ...read.damage] }
+    return { ...read, corruptions: [...corruptions, ...read.corruptions] }
   } finally {
     await opened.db.close()
   }
@@ -67,25 +68,25 @@ export async function inspectRocksdb(
  * Tries three WAL recovery modes, from strictest to most tolerant. The first that succeeds indicates how severe the
  * corruption is.
  */
-async function openAsStrictlyAsItGoes(
+async function openInStrictestMode(
   path: string,
-): Promise<{ readonly db?: RocksdbDatabase; readonly damage: RocksdbDamage[] }> {
-  const refusals: EngineCorruptionError[] = []
+): Promise<{ readonly db?: RocksdbDatabase; readonly corruptions: RocksdbCorruption[] }> {
+  const failures: EngineCorruptionError[] = []
   for (const mode of ['absoluteConsistency', 'tolerateCorruptedTail', 'pointInTime'] as const) {
     try {
       const db = await openReadOnly(path, mode)
-      const detail = refusals.at(-1)?.message
-      return { db, damage: detail === undefined ? [] : [{ in: 'log', detail, isTail: refusals.length === 1 }] }
+      const detail = failures.at(-1)?.message
+      return { db, corruptions: detail === undefined ? [] : [{ in: 'log', detail, isTail: failures.length === 1 }] }
     } catch (error) {
       if (!(error instanceof EngineCorruptionError)) throw error
-      refusals.push(error)
+      failures.push(error)
     }
   }
-  return { damage: [inTables(refusals[0]!)] }
+  return { corruptions: [tableCorruption(failures[0]!)] }
 }
 
 async function openReadOnly(path: string, mode: keyof typeof walRecoveryMode): Promise<RocksdbDatabase> {
-  const db = makeDatabase(path, {
+  const db = createDatabase(path, {
     readOnly: true,
     createIfMissing: false,
     walRecoveryMode: walRecoveryMode[mode],
@@ -111,7 +112,7 @@ async function readAll(
   } catch (thrown) {
     const error = fromRocksdbError(path, 'inspect', thrown)
     if (!(error instanceof EngineCorruptionError)) throw error
-    return { damage: [{ in: 'format', detail: error.message, isTail: false }], entryCount, byteCount }
+    return { corruptions: [{ in: 'format', detail: error.message, isTail: false }], entryCount, byteCount }
   }
   for (let after: Uint8Array | undefined; ; ) {
     let entries: readonly Entry[]
@@ -120,16 +121,16 @@ async function readAll(
     } catch (thrown) {
       const error = fromRocksdbError(path, 'inspect', thrown)
       if (!(error instanceof EngineCorruptionError)) throw error
-      return { damage: [inTables(error)], entryCount, byteCount }
+      return { corruptions: [tableCorruption(error)], entryCount, byteCount }
     }
     for (const [key, value] of entries) byteCount += key.length + (value?.length ?? 0)
     entryCount += entries.length
     onProgress(entryCount)
-    if (entries.length < readCount) return { damage: [], entryCount, byteCount }
+    if (entries.length < readCount) return { corruptions: [], entryCount, byteCount }
     after = entries.at(-1)![0]
   }
 }
 
-function inTables(error: EngineCorruptionError): RocksdbDamage {
+function tableCorruption(error: EngineCorruptionError): RocksdbCorruption {
   return { in: 'tables', detail: error.message, isTail: false }
 }

@@ -4,7 +4,7 @@
  *
  * @packageDocumentation
  */
-export { inspectRocksdb, type RocksdbDamage, type RocksdbInspection } from './database-inspection.ts'
+export { inspectRocksdb, type RocksdbCorruption, type RocksdbInspection } from './database-inspection.ts'
 export { openRocksdbEngine } from './rocksdb-engine.ts'
 export type { RocksdbEngineOptions } from './rocksdb-engine-options.ts'
 export { RocksdbUnavailableError } from './rocksdb-errors.ts'

@@ -3,7 +3,7 @@ import { dirname, join, resolve } from 'node:path'
 import { equalBytes, MiB } from '@stratakv/core'
 import { EntryRead } from './entry-read.ts'
 import { formatKey, formatValue } from './key-space.ts'
-import { makeDatabase, type RocksdbDatabase, walRecoveryMode } from './rocksdb-binding.ts'
+import { createDatabase, type RocksdbDatabase, walRecoveryMode } from './rocksdb-binding.ts'
 import { defaultMaxMemtableCount, type RocksdbEngineOptions } from './rocksdb-engine-options.ts'
 import { corruption, fromRocksdbError } from './rocksdb-errors.ts'
 import { syncDirectory, WriteAheadLog } from './write-ahead-log.ts'
@@ -18,10 +18,10 @@ export async function openDatabase(options: RocksdbEngineOptions): Promise<Opene
   const path = resolve(options.path)
   await createDirectory(path)
   await checkManifest(path)
-  const db = makeDatabase(path, {
+  const db = createDatabase(path, {
     writeBufferSize: options.memtableBytes ?? MiB(32),
     maxWriteBufferNumber: options.maxMemtableCount ?? defaultMaxMemtableCount,
-    maxBackgroundJobs: options.maxBackgroundJobCount ?? 2,
+    maxBackgroundJobs: options.maxBackgroundJobs ?? 2,
     maxOpenFiles: options.maxOpenFiles ?? 1000,
     blockCache: options.blockCache ?? true,
     // The cache is too small for the indexes of a large database. They are kept outside of it, and `maxOpenFiles` limits their size.
@@ -99,7 +99,10 @@ export async function checkFormat(db: RocksdbDatabase, path: string): Promise<bo
     return true
   }
   if (!equalBytes(written, formatValue)) {
-    throw corruption(path, `its format is ${[...written].join(' ')}, but this engine supports only ${formatValue.join(' ')}`)
+    throw corruption(
+      path,
+      `its format is ${[...written].join(' ')}, but this engine supports only ${formatValue.join(' ')}`,
+    )
   }
   return false
 }

@@ -87,7 +87,7 @@ type RocksdbConstructor = new (path: string, options: RocksdbOpenOptions) => Roc
  *
  * @throws RocksdbUnavailableError if the binding cannot be loaded
  */
-export function makeDatabase(path: string, options: RocksdbOpenOptions): RocksdbDatabase {
+export function createDatabase(path: string, options: RocksdbOpenOptions): RocksdbDatabase {
   const require = createRequire(import.meta.url)
   let Database: RocksdbConstructor
   try {

@@ -17,7 +17,7 @@ export interface RocksdbEngineOptions {
    */
   readonly maxMemtableCount?: number
   /** Number of RocksDB background threads for flushes and compactions. Default 2. */
-  readonly maxBackgroundJobCount?: number
+  readonly maxBackgroundJobs?: number
   /**
    * Maximum number of open SST files, each with its index and filter in memory. Default 1000, enough for 64 GiB of
    * data.
@@ -31,7 +31,7 @@ export const rocksdbEngineOptionsCheck = is.object<RocksdbEngineOptions>({
   path: is.nonEmptyString,
   memtableBytes: is.optional(is.nonNegative),
   maxMemtableCount: is.optional(is.nonNegative),
-  maxBackgroundJobCount: is.optional(is.nonNegative),
+  maxBackgroundJobs: is.optional(is.nonNegative),
   maxOpenFiles: is.optional(is.nonNegative),
   blockCache: is.optional(is.boolean),
 })

@@ -94,7 +94,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
     checkArgument('cf', cf, is.columnFamily)
     checkArgument('options', options, iterateOptionsCheck)
     this.#checkOpen()
-    return makeIterator(this.path, this, this.acquireVersion(), cf, options)
+    return createIterator(this.path, this, this.acquireVersion(), cf, options)
   }
 
   write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
@@ -122,7 +122,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
       checkBytes('start', start)
       checkBytes('end', end)
       checkArgument('options', options, engineWriteOptionsCheck)
-      return this.flowSignals.countRangeDeletion(this.#queue.removeRange(cf, start, end, options))
+      return this.flowSignals.countRangeDeletion(this.#queue.deleteRange(cf, start, end, options))
     })
   }
 
@@ -211,7 +211,7 @@ class RocksdbEngineSnapshot implements EngineSnapshot, IteratorOwner {
     checkArgument('options', options, iterateOptionsCheck)
     const version = this.#open()
     version.acquire()
-    return makeIterator(this.#engine.path, this, version, cf, options)
+    return createIterator(this.#engine.path, this, version, cf, options)
   }
 
   release(): void {
@@ -246,7 +246,7 @@ async function readMany(
   }
 }
 
-function makeIterator(
+function createIterator(
   path: string,
   owner: IteratorOwner,
   version: RocksdbVersion,

@@ -1,4 +1,10 @@
-import { columnFamilies, type EngineBrakes, type FlowSignals, GiB, type TreeDebt } from '@stratakv/core'
+import {
+  type CompactionBacklog,
+  columnFamilies,
+  type FlowSignals,
+  GiB,
+  type WriteStallThresholds,
+} from '@stratakv/core'
 import type { RocksdbDatabase } from './rocksdb-binding.ts'
 
 /**
@@ -9,16 +15,16 @@ import type { RocksdbDatabase } from './rocksdb-binding.ts'
  * previous one.
  */
 export class RocksdbFlowSignals implements FlowSignals {
-  readonly brakes: EngineBrakes
+  readonly stallThresholds: WriteStallThresholds
   readonly #db: RocksdbDatabase
-  #debt: TreeDebt
+  #backlog: CompactionBacklog
   #isClosed = false
   #rangeDeletionCount = 0
 
-  private constructor(db: RocksdbDatabase, maxMemtableCount: number, debt: TreeDebt) {
+  private constructor(db: RocksdbDatabase, maxMemtableCount: number, backlog: CompactionBacklog) {
     this.#db = db
-    this.#debt = debt
-    this.brakes = {
+    this.#backlog = backlog
+    this.stallThresholds = {
       // RocksDB delays writes one memtable before it stops them, unless the limit is 3 or less.
       waitingMemtables: {
         slow: maxMemtableCount > 3 ? maxMemtableCount - 1 : maxMemtableCount,
@@ -31,18 +37,18 @@ export class RocksdbFlowSignals implements FlowSignals {
   }
 
   static async watch(db: RocksdbDatabase, maxMemtableCount: number): Promise<RocksdbFlowSignals> {
-    return new RocksdbFlowSignals(db, maxMemtableCount, await readDebt(db))
+    return new RocksdbFlowSignals(db, maxMemtableCount, await readBacklog(db))
   }
 
   get rangeDeletionCount(): number {
     return this.#rangeDeletionCount
   }
 
-  debts(): readonly TreeDebt[] {
+  backlogs(): readonly CompactionBacklog[] {
     if (this.#isClosed) return []
-    const debt = this.#debt
+    const backlog = this.#backlog
     void this.#read()
-    return [debt]
+    return [backlog]
   }
 
   /** Counts `deletion` as an in-flight range deletion until it settles. */
@@ -62,11 +68,11 @@ export class RocksdbFlowSignals implements FlowSignals {
 
   /** Cannot fail while the database is open, because RocksDB reads these numbers from memory. */
   async #read(): Promise<void> {
-    this.#debt = await readDebt(this.#db)
+    this.#backlog = await readBacklog(this.#db)
   }
 }
 
-async function readDebt(db: RocksdbDatabase): Promise<TreeDebt> {
+async function readBacklog(db: RocksdbDatabase): Promise<CompactionBacklog> {
   const [waitingMemtables, level0Files, pendingCompactionBytes] = await Promise.all([
     db.getProperty('rocksdb.num-immutable-mem-table'),
     db.getProperty('rocksdb.num-files-at-level0'),

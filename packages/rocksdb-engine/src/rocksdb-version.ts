@@ -6,7 +6,7 @@ import type { RocksdbDatabase, RocksdbSession } from './rocksdb-binding.ts'
  */
 export class RocksdbVersion {
   readonly session: RocksdbSession
-  #userCount = 0
+  #refCount = 0
   /** True once the database has changed. A retired version gets no new users. */
   #retired = false
 
@@ -15,11 +15,11 @@ export class RocksdbVersion {
   }
 
   acquire(): void {
-    this.#userCount++
+    this.#refCount++
   }
 
   release(): void {
-    this.#userCount--
+    this.#refCount--
     this.#free()
   }
 
@@ -31,6 +31,6 @@ export class RocksdbVersion {
 
   #free(): void {
     // Not awaited, because releasing a snapshot cannot fail. Running reads can still use it.
-    if (this.#userCount === 0 && this.#retired) void this.session.close()
+    if (this.#refCount === 0 && this.#retired) void this.session.close()
   }
 }

@@ -45,7 +45,7 @@ interface Group {
   sync: boolean
 }
 
-interface RangeRemoval {
+interface RangeDeletion {
   readonly kind: 'range deletion'
   readonly cf: ColumnFamily
   readonly start: Uint8Array
@@ -68,7 +68,7 @@ interface Waiter {
  */
 export class WriteQueue {
   readonly #deps: WriteQueueDeps
-  readonly #waiting: (Group | RangeRemoval)[] = []
+  readonly #waiting: (Group | RangeDeletion)[] = []
   /** The last group in `#waiting`, if it can accept more batches. */
   #open: Group | undefined
   #running: Promise<void> | undefined
@@ -94,9 +94,9 @@ export class WriteQueue {
     return this.#await(group)
   }
 
-  removeRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
+  deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
     this.#open = undefined
-    const removal: RangeRemoval = {
+    const deletion: RangeDeletion = {
       kind: 'range deletion',
       cf,
       start: diskStart(cf, start),
@@ -104,8 +104,8 @@ export class WriteQueue {
       sync: options.sync,
       waiters: [],
     }
-    this.#waiting.push(removal)
-    return this.#await(removal)
+    this.#waiting.push(deletion)
+    return this.#await(deletion)
   }
 
   /** Resolves when no write is queued or in flight. */
@@ -122,7 +122,7 @@ export class WriteQueue {
     return group
   }
 
-  #await(item: Group | RangeRemoval): Promise<void> {
+  #await(item: Group | RangeDeletion): Promise<void> {
     const settled = new Promise<void>((resolve, reject) => {
       item.waiters.push({ resolve, reject })
     })
@@ -135,8 +135,8 @@ export class WriteQueue {
     for (let item = this.#waiting.shift(); item !== undefined; item = this.#waiting.shift()) {
       if (item === this.#open) this.#open = undefined
       try {
-        if (this.#poison !== undefined) throw this.#refusal(this.#poison)
-        await (item.kind === 'group' ? this.#writeGroup(item) : this.#runRemoval(item))
+        if (this.#poison !== undefined) throw this.#poisonedError(this.#poison)
+        await (item.kind === 'group' ? this.#writeGroup(item) : this.#runDeletion(item))
         for (const waiter of item.waiters) waiter.resolve()
       } catch (thrown) {
         for (const waiter of item.waiters) waiter.reject(thrown)
@@ -157,7 +157,7 @@ export class WriteQueue {
     if (group.sync) await this.#makeDurable()
   }
 
-  async #runRemoval({ start, end, sync }: RangeRemoval): Promise<void> {
+  async #runDeletion({ start, end, sync }: RangeDeletion): Promise<void> {
     // This writes a single range tombstone. RocksDB rejects a range that ends before it starts.
     if (compareBytes(start, end) < 0) await this.#change('delete range', 1, (batch) => batch.tryDeleteRange(start, end))
     if (sync) await this.#makeDurable()
@@ -171,7 +171,7 @@ export class WriteQueue {
       await batch.flush()
       this.#deps.log.noteWrite()
     } catch (thrown) {
-      throw this.#poisonBy(operation, thrown)
+      throw this.#poisonWith(operation, thrown)
     } finally {
       batch.destroy()
       this.#deps.afterChange()
@@ -183,7 +183,7 @@ export class WriteQueue {
     try {
       await this.#deps.log.makeDurable()
     } catch (thrown) {
-      throw this.#poisonBy('sync', thrown)
+      throw this.#poisonWith('sync', thrown)
     }
     this.#unsynced = false
   }
@@ -192,13 +192,13 @@ export class WriteQueue {
    * Makes the queue reject all later writes, after any failure. RocksDB would continue after some failures. But after a
    * failed sync the WAL's state on disk is unknown, and RocksDB is not even aware of the failure.
    */
-  #poisonBy(operation: string, thrown: unknown): StrataError {
+  #poisonWith(operation: string, thrown: unknown): StrataError {
     const error = fromRocksdbError(this.#deps.path, operation, thrown)
     this.#poison = error
     return error
   }
 
-  #refusal(cause: StrataError): EnginePoisonedError {
+  #poisonedError(cause: StrataError): EnginePoisonedError {
     const advice = cause.code === 'FS_NO_SPACE' ? 'restart after freeing space' : 'restart after fixing the cause'
     return new EnginePoisonedError(
       `${this.#deps.path} is read-only after a failed write (${cause.message}): ${advice}`,

@@ -31,7 +31,7 @@ it('closes with reads in flight: each resolves or rejects with ClosedError', asy
       for (const call of calls) {
         outcomes.push(
           (async () => call())().then(
-            (answer) => (answer === undefined || answer === false ? 'wrong' : 'answered'),
+            (result) => (result === undefined || result === false ? 'wrong' : 'resolved'),
             (error: unknown) => (error instanceof ClosedError ? 'closed' : String(error)),
           ),
         )
@@ -40,7 +40,7 @@ it('closes with reads in flight: each resolves or rejects with ClosedError', asy
     }
     await engine.close()
     const seen = new Set(await Promise.all(outcomes))
-    seen.delete('answered')
+    seen.delete('resolved')
     seen.delete('closed')
     expect([...seen]).toEqual([])
     const again = await openRocksdbEngine({ path })

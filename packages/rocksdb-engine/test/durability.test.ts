@@ -15,8 +15,12 @@ import { readSyncTrace, type SyncTrace } from '../../level-engine/test/process/s
 // calls: when the process prints that a write is durable, no WAL may have unsynced bytes.
 
 const strace = spawnSync('strace', ['-f', '-o', '/dev/null', 'true'])
-const whyNot =
-  strace.error !== undefined ? 'strace is not installed' : strace.status !== 0 ? 'strace is not permitted here' : undefined
+const skipReason =
+  strace.error !== undefined
+    ? 'strace is not installed'
+    : strace.status !== 0
+      ? 'strace is not permitted here'
+      : undefined
 
 const inProcess = (name: string): string => fileURLToPath(new URL(`./process/${name}`, import.meta.url))
 const writerArguments = (scenario: string, path: string): string[] => [
@@ -69,8 +73,8 @@ it('recovers a batch atomically if the WAL ends in the middle of it', () =>
     // The second batch is larger than a WAL block (32 KiB), so RocksDB fragments it. Some truncation points are at
     // fragment boundaries.
     const cuts = [firstEnd, firstEnd + 1, firstEnd + 8, 65_536, 65_537, 98_304, secondEnd - 1, secondEnd]
-    for (const [turn, cut] of cuts.entries()) {
-      const copy = join(directory, `copy ${turn}`)
+    for (const [round, cut] of cuts.entries()) {
+      const copy = join(directory, `copy ${round}`)
       await cp(path, copy, { recursive: true })
       await truncate(join(copy, log), cut)
       const after = await openRocksdbEngine({ path: copy })
@@ -116,34 +120,39 @@ it('recovers all acknowledged writes after SIGKILL, in order and without gaps', 
   }))
 
 describe('durability, checked with strace', () => {
-  it.skipIf(whyNot)(`syncs every log before it acknowledges${whyNot ? ` (skipped: ${whyNot})` : ''}`, async () => {
-    const { moments, logs } = await trace('engine')
-    const acknowledged = moments.filter(({ text }) => text.startsWith('ACK'))
-    expect(acknowledged.map(({ text, unsyncedLogs }) => `${text}: ${unsyncedLogs.join(' ') || 'all synced'}`)).toEqual([
-      ...Array.from({ length: 10 }, (_, index) => `ACK synced write ${index}: all synced`),
-      'ACK syncWal in one log: all synced',
-      'ACK syncWal after a switch: all synced',
-      'ACK synced write that switched: all synced',
-      'ACK group: all synced',
-      'ACK synced delete range: all synced',
-    ])
-    // Checks the scenario itself: there must have been unsynced bytes and several logs.
-    expect(moments.find(({ text }) => text === 'WROTE unsynced write')?.unsyncedLogs.length).toBe(1)
-    expect(moments.find(({ text }) => text === 'WROTE unsynced writes in two logs')?.unsyncedLogs.length).toBe(2)
-    expect(logs.length).toBeGreaterThan(3)
-    // The 50 writes of the group must have been a single write to RocksDB, which is one record and one system call.
-    const group = moments.findIndex(({ text }) => text === 'ACK group')
-    expect(moments[group]!.logWriteCount - moments[group - 1]!.logWriteCount).toBe(1)
-  })
-
-  it.skipIf(whyNot)(
-    `is needed: the binding alone never syncs a log${whyNot ? ` (skipped: ${whyNot})` : ''}`,
+  it.skipIf(skipReason)(
+    `syncs every log before it acknowledges${skipReason ? ` (skipped: ${skipReason})` : ''}`,
     async () => {
-      const { moments, logs, neverCovered } = await trace('rocksdb alone')
+      const { checkpoints, logs } = await trace('engine')
+      const acknowledged = checkpoints.filter(({ text }) => text.startsWith('ACK'))
+      expect(
+        acknowledged.map(({ text, unsyncedLogs }) => `${text}: ${unsyncedLogs.join(' ') || 'all synced'}`),
+      ).toEqual([
+        ...Array.from({ length: 10 }, (_, index) => `ACK synced write ${index}: all synced`),
+        'ACK syncWal in one log: all synced',
+        'ACK syncWal after a switch: all synced',
+        'ACK synced write that switched: all synced',
+        'ACK group: all synced',
+        'ACK synced delete range: all synced',
+      ])
+      // Checks the scenario itself: there must have been unsynced bytes and several logs.
+      expect(checkpoints.find(({ text }) => text === 'WROTE unsynced write')?.unsyncedLogs.length).toBe(1)
+      expect(checkpoints.find(({ text }) => text === 'WROTE unsynced writes in two logs')?.unsyncedLogs.length).toBe(2)
+      expect(logs.length).toBeGreaterThan(3)
+      // The 50 writes of the group must have been a single write to RocksDB, which is one record and one system call.
+      const group = checkpoints.findIndex(({ text }) => text === 'ACK group')
+      expect(checkpoints[group]!.logWriteCount - checkpoints[group - 1]!.logWriteCount).toBe(1)
+    },
+  )
+
+  it.skipIf(skipReason)(
+    `is needed: the binding alone never syncs a log${skipReason ? ` (skipped: ${skipReason})` : ''}`,
+    async () => {
+      const { checkpoints, logs, neverSynced } = await trace('rocksdb alone')
       expect(logs.length).toBe(1)
       // But the bytes reached the OS, so an external sync works.
-      expect(moments.map(({ unsyncedLogs }) => unsyncedLogs)).toEqual([logs])
-      expect(neverCovered).toEqual(logs)
+      expect(checkpoints.map(({ unsyncedLogs }) => unsyncedLogs)).toEqual([logs])
+      expect(neverSynced).toEqual(logs)
     },
   )
 })

@@ -17,7 +17,7 @@ import {
 import { inspectRocksdb, openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { ClassicLevel } from 'classic-level'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { makeDatabase } from '../src/rocksdb-binding.ts'
+import { createDatabase } from '../src/rocksdb-binding.ts'
 import { fromRocksdbError } from '../src/rocksdb-errors.ts'
 
 let path: string
@@ -82,7 +82,7 @@ describe('a corrupt database', () => {
     expect((error as EngineCorruptionError).path).toBe(join(path, 'CURRENT'))
     expect(String(error)).toContain('"nonsense"')
     expect(String(error)).toContain('other replicas')
-    expect((await inspectRocksdb(path)).damage).toMatchObject([{ in: 'tables' }])
+    expect((await inspectRocksdb(path)).corruptions).toMatchObject([{ in: 'tables' }])
   })
 
   it('is rejected if CURRENT is missing, instead of being recreated over its SST files', async () => {
@@ -99,31 +99,31 @@ describe('a corrupt database', () => {
     await engine.close()
   })
 
-  for (const [what, damage] of [
+  for (const [what, corruptions] of [
     ['missing', (manifest: string) => rm(manifest)],
-    ['cut short', (manifest: string) => truncate(manifest, 10)],
+    ['truncated', (manifest: string) => truncate(manifest, 10)],
   ] as const) {
     it(`is rejected if the MANIFEST is ${what}`, async () => {
       await writeTables()
       const manifest = join(path, (await readFile(join(path, 'CURRENT'), 'latin1')).trim())
-      await damage(manifest)
+      await corruptions(manifest)
       const error = await caught(() => openRocksdbEngine({ path }))
       expect(error).toBeInstanceOf(EngineCorruptionError)
       expect((error as EngineCorruptionError).path).toBe(manifest)
     })
   }
 
-  for (const [what, damage] of [
+  for (const [what, corruptions] of [
     ['missing', (table: string) => rm(table)],
-    ['cut short', (table: string) => truncate(table, 5000)],
+    ['truncated', (table: string) => truncate(table, 5000)],
   ] as const) {
     it(`is rejected if an SST file is ${what}`, async () => {
       const [table] = await writeTables()
-      await damage(join(path, table!))
+      await corruptions(join(path, table!))
       const error = await caught(() => openRocksdbEngine({ path }))
       expect(error).toBeInstanceOf(EngineCorruptionError)
       expect((error as EngineCorruptionError).path).toBe(join(path, table!))
-      expect((await inspectRocksdb(path)).damage).toMatchObject([{ in: 'tables', isTail: false }])
+      expect((await inspectRocksdb(path)).corruptions).toMatchObject([{ in: 'tables', isTail: false }])
     })
   }
 
@@ -153,9 +153,9 @@ describe('a corrupt database', () => {
     expect((await engine.get('default', key(1)))?.length).toBe(100)
     await engine.write([put(5000, noise(1, 10))], { sync: true })
     await engine.close()
-    const { damage, entryCount } = await inspectRocksdb(path)
-    expect(damage).toMatchObject([{ in: 'tables', isTail: false }])
-    expect(damage[0]!.detail).toContain(table)
+    const { corruptions, entryCount } = await inspectRocksdb(path)
+    expect(corruptions).toMatchObject([{ in: 'tables', isTail: false }])
+    expect(corruptions[0]!.detail).toContain(table)
     expect(entryCount).toBeGreaterThan(100)
   })
 
@@ -165,7 +165,7 @@ describe('a corrupt database', () => {
     const at = bytes.indexOf(noise(5, 100).subarray(20, 60))
     bytes[at]! ^= 1
     await writeFile(log, bytes)
-    expect((await inspectRocksdb(path)).damage).toMatchObject([{ in: 'log', isTail: false }])
+    expect((await inspectRocksdb(path)).corruptions).toMatchObject([{ in: 'log', isTail: false }])
     const again = await openRocksdbEngine({ path })
     const found = await again.getMany(
       'default',
@@ -173,14 +173,14 @@ describe('a corrupt database', () => {
     )
     expect(found.map((value) => value !== undefined)).toEqual([...Array(5).fill(true), ...Array(5).fill(false)])
     await again.close()
-    expect((await inspectRocksdb(path)).damage).toEqual([])
+    expect((await inspectRocksdb(path)).corruptions).toEqual([])
   })
 
   it('drops a torn last record on open; inspection reports it as tail corruption', async () => {
     const log = await writeLog(10)
     await truncate(log, (await readFile(log)).length - 20)
     const inspection = await inspectRocksdb(path)
-    expect(inspection.damage).toMatchObject([{ in: 'log', isTail: true }])
+    expect(inspection.corruptions).toMatchObject([{ in: 'log', isTail: true }])
     // Nine entries, and the record of the format.
     expect(inspection.entryCount).toBe(10)
   })
@@ -190,7 +190,7 @@ describe('a corrupt database', () => {
     const error = await caught(() => openRocksdbEngine({ path }))
     expect(error).toBeInstanceOf(EngineCorruptionError)
     expect(String(error)).toContain('not created by this engine')
-    expect((await inspectRocksdb(path)).damage).toMatchObject([{ in: 'format' }])
+    expect((await inspectRocksdb(path)).corruptions).toMatchObject([{ in: 'format' }])
   })
 
   it('is rejected if its format is newer', async () => {
@@ -217,8 +217,12 @@ describe('a corrupt database', () => {
     await writeTables()
     const before = await contents()
     const progress: number[] = []
-    const { damage, entryCount, byteCount } = await inspectRocksdb(path, (count) => progress.push(count))
-    expect({ damage, entryCount, progress }).toEqual({ damage: [], entryCount: 2001, progress: [1000, 2000, 2001] })
+    const { corruptions, entryCount, byteCount } = await inspectRocksdb(path, (count) => progress.push(count))
+    expect({ corruptions, entryCount, progress }).toEqual({
+      corruptions: [],
+      entryCount: 2001,
+      progress: [1000, 2000, 2001],
+    })
     expect(byteCount).toBe(2000 * (1 + 10 + 100) + 4)
     expect(await contents()).toEqual(before)
   })
@@ -231,7 +235,7 @@ describe('a corrupt database', () => {
   }
 
   async function writeRaw(rawKey: Uint8Array, value: Uint8Array = rawKey): Promise<void> {
-    const db = makeDatabase(path, {})
+    const db = createDatabase(path, {})
     await db.ready()
     const batch = db.write({ capacity: 1 })
     batch.tryPut(rawKey, value)
@@ -278,9 +282,9 @@ it('distinguishes the errors that the binding maps to one errno', () => {
 
 describe('a full disk', () => {
   const mounted = spawnSync('mount', ['--version']).status === 0 && process.getuid?.() === 0 && mayMount()
-  const whyNot = mounted ? '' : ' (skipped: mounting a small disk needs Linux and root)'
+  const skipReason = mounted ? '' : ' (skipped: mounting a small disk needs Linux and root)'
 
-  it.skipIf(!mounted)(`fails the write, poisons the engine and keeps serving reads${whyNot}`, async () => {
+  it.skipIf(!mounted)(`fails the write, poisons the engine and keeps serving reads${skipReason}`, async () => {
     mount(path, ['-t', 'tmpfs', '-o', 'size=4m', 'none'])
     let engine: KvEngine | undefined
     try {
@@ -294,9 +298,9 @@ describe('a full disk', () => {
       })
       expect(error).toBeInstanceOf(NoSpaceError)
       expect(acknowledged).toBeGreaterThan(100)
-      const refused = await caught(() => engine!.write([put(0, noise(0, 1))], { sync: false }))
-      expect(refused).toBeInstanceOf(EnginePoisonedError)
-      expect(String(refused)).toContain('restart after freeing space')
+      const rejected = await caught(() => engine!.write([put(0, noise(0, 1))], { sync: false }))
+      expect(rejected).toBeInstanceOf(EnginePoisonedError)
+      expect(String(rejected)).toContain('restart after freeing space')
       expect(await caught(() => engine!.deleteRange('default', key(0), key(9), { sync: false }))).toBeInstanceOf(
         EnginePoisonedError,
       )

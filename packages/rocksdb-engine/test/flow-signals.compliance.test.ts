@@ -34,7 +34,7 @@ describe('rocksdb engine', () => {
             );
             await deleteRange()
           },
-          load: { write, rest: () => sleep(systemClock(), 10) },
+          load: { write, idle: () => sleep(systemClock(), 10) },
           close: () => engine.close(),
           async dispose() {
             await engine.close()

@@ -7,7 +7,7 @@ import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { expect, it } from 'vitest'
 import { EntryRead } from '../src/entry-read.ts'
 import { diskEnd, diskKey, diskStart, keyOfDiskKey } from '../src/key-space.ts'
-import { makeDatabase } from '../src/rocksdb-binding.ts'
+import { createDatabase } from '../src/rocksdb-binding.ts'
 
 it('writes the bytes that FORMAT.md shows', async () => {
   const path = await mkdtemp(join(tmpdir(), 'rocksdb-format-'))
@@ -23,7 +23,7 @@ it('writes the bytes that FORMAT.md shows', async () => {
       { sync: true },
     )
     await engine.close()
-    const raw = makeDatabase(path, { readOnly: true })
+    const raw = createDatabase(path, { readOnly: true })
     await raw.ready()
     const entries = (await new EntryRead(raw, {}, 100).entries).map(
       ([key, value]) => `${toHex(key)} -> ${toHex(value!)}`,

@@ -15,9 +15,9 @@ export function apiVersionOf(config: Config): ApiVersion {
 export function rawTimestampOptions(config: Config): StorageOptions['rawTimestamps'] {
   return {
     renewIntervalMs: config['causal-ts.renew-interval'],
-    aheadMs: config['causal-ts.alloc-ahead-buffer'],
-    minCount: config['causal-ts.renew-batch-min-size'],
-    maxCount: config['causal-ts.renew-batch-max-size'],
+    allocAheadMs: config['causal-ts.alloc-ahead-buffer'],
+    minBatchSize: config['causal-ts.renew-batch-min-size'],
+    maxBatchSize: config['causal-ts.renew-batch-max-size'],
   }
 }
 
@@ -29,7 +29,7 @@ export function rawVersionKeys({ rawVersions }: ApiVersion): RecordCacheOptions[
 /** Enables caching of raw versions on write. If PD is unreachable, they are cached on read only. */
 export function learnRawWrites(cache: RecordCache, placementDriver: Pick<PlacementDriver, 'timestamps'>): void {
   placementDriver.timestamps(1).then(
-    (timestamp) => cache.learnRawWritesAbove(timestamp),
+    (timestamp) => cache.cacheRawWritesAbove(timestamp),
     () => {},
   )
 }

@@ -19,7 +19,7 @@ export async function findBundledSources(file: string): Promise<LocateFrame | un
   const table = bytes.subarray(namesEnd + 1)
   return (frame) => {
     if (frame.file !== file || frame.line * 4 > table.length) return frame
-    const place = table.readUInt32LE((frame.line - 1) * 4)
-    return place === 0 ? frame : { name: frame.name, file: sources[place >>> 16]!, line: place & 0xffff }
+    const location = table.readUInt32LE((frame.line - 1) * 4)
+    return location === 0 ? frame : { name: frame.name, file: sources[location >>> 16]!, line: location & 0xffff }
   }
 }

@@ -16,10 +16,10 @@ import {
 } from '@stratakv/core'
 import type { RaftKv, RaftStore } from '@stratakv/raftstore'
 import type { Config } from './config/keys.ts'
-import { changeDataService } from './edge/change-data/change-data-service.ts'
 import type { Logger } from './log/logger.ts'
-import type { PlacementDriverNews } from './placement-driver-news.ts'
-import { ResolvedSteps } from './resolved-steps.ts'
+import type { PdErrorLog } from './pd-error-log.ts'
+import { ResolvedTsAdvancer } from './resolved-ts-advancer.ts'
+import { changeDataService } from './service/change-data/change-data-service.ts'
 
 export interface ChangeDataDeps {
   readonly clock: Clock
@@ -34,7 +34,7 @@ export interface ChangeDataDeps {
   readonly resolved: Pick<ResolvedTimestamps, 'advance' | 'onAdvance' | 'of'>
   /** Starts resolved-ts tracking for the store's regions. Idempotent. */
   trackRegions(): void
-  readonly news: Pick<PlacementDriverNews, 'failed'>
+  readonly pdLog: Pick<PdErrorLog, 'failed'>
 }
 
 /** The change data capture (CDC) service, `cdcpb.ChangeData`. */
@@ -46,13 +46,13 @@ export interface ChangeData {
 
 /** Sets up CDC for a store's regions. It is idle while there are no subscribers. */
 export function openChangeData(deps: ChangeDataDeps, config: Config): ChangeData {
-  const { clock, telemetry, logger, clusterId, apiVersion, placementDriver, store, kv, resolved, news } = deps
+  const { clock, telemetry, logger, clusterId, apiVersion, placementDriver, store, kv, resolved, pdLog } = deps
   const memory = new ByteQuota(config['cdc.sink-memory-quota'])
-  const steps = new ResolvedSteps(clock, {
-    idleMs: config['cdc.min-ts-interval'],
+  const advancer = new ResolvedTsAdvancer(clock, {
+    idleIntervalMs: config['cdc.min-ts-interval'],
     regionCount: () => capture.regionCount,
     step: () => resolved.advance(capture.regionIds),
-    onError: (error) => news.failed('failed to advance the resolved timestamp for CDC', error),
+    onError: (error) => pdLog.failed('failed to advance the resolved timestamp for CDC', error),
   })
   const capture = new ChangeCapture(
     {
@@ -63,14 +63,14 @@ export function openChangeData(deps: ChangeDataDeps, config: Config): ChangeData
       safePoint: () => placementDriver.gcSafePoint(),
       leaderOf: (regionId) => kv.leaderOf(regionId),
       resolvedTs: (regionId) => resolved.of(regionId),
-      onWaiting: () => steps.hurry(),
+      onWaiting: () => advancer.expedite(),
       observe(observer) {
         deps.trackRegions()
-        const stopHearing = store.observe(observer)
-        steps.start()
+        const unobserve = store.observe(observer)
+        advancer.start()
         return () => {
-          stopHearing()
-          steps.stop()
+          unobserve()
+          advancer.stop()
         }
       },
     },
@@ -83,7 +83,7 @@ export function openChangeData(deps: ChangeDataDeps, config: Config): ChangeData
   const metrics = new SinkMetrics(telemetry, memory)
   const stopListening = resolved.onAdvance((regions) => {
     for (const { region, resolvedTs } of regions) capture.resolve(region.id, resolvedTs)
-    metrics.show(capture.regionIds, (regionId) => resolved.of(regionId))
+    metrics.update(capture.regionIds, (regionId) => resolved.of(regionId))
   })
   const onEnded = (regionId: RegionId, error: StrataError, peer: string) => {
     // Region errors are routine, and clients retry them.
@@ -98,10 +98,10 @@ export function openChangeData(deps: ChangeDataDeps, config: Config): ChangeData
       capture,
       memory,
       onEnded,
-      onWaiting: () => steps.hurry(),
+      onWaiting: () => advancer.expedite(),
     }),
     close() {
-      steps.stop()
+      advancer.stop()
       stopListening()
     },
   }
@@ -130,7 +130,7 @@ class SinkMetrics {
     })
   }
 
-  show(regionIds: Iterable<RegionId>, resolvedTs: (regionId: RegionId) => Timestamp | undefined): void {
+  update(regionIds: Iterable<RegionId>, resolvedTs: (regionId: RegionId) => Timestamp | undefined): void {
     this.#bytes.set(this.#memory.usedBytes)
     let lowest: { readonly regionId: RegionId; readonly timestamp: Timestamp } | undefined
     for (const regionId of regionIds) {

@@ -1,4 +1,4 @@
-import { type HttpAnswer, StrataError } from '@stratakv/core'
+import { type HttpResponse, StrataError } from '@stratakv/core'
 import type { ClusterAccess } from '@stratakv/dashboard'
 import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
 import type { ClusterToken } from './access/cluster-token.ts'
@@ -6,7 +6,7 @@ import { callHttp, type HttpCall } from './pd-http/http-call.ts'
 import type { PdHttp } from './pd-http/pd-http.ts'
 
 /** A store has no status port, so it cannot be queried over HTTP. */
-export class NoStatusPortError extends StrataError {
+class NoStatusPortError extends StrataError {
   readonly code = 'SERVER_NO_STATUS_PORT'
   readonly storeId: number
   constructor(storeId: number) {
@@ -16,11 +16,11 @@ export class NoStatusPortError extends StrataError {
 }
 
 /** PD did not return the store's address. */
-export class StoreNotFoundError extends StrataError {
+class StoreNotFoundError extends StrataError {
   readonly code = 'SERVER_STORE_NOT_FOUND'
   readonly storeId: number
-  constructor(storeId: number, answer: string) {
-    super(`failed to get the address of store ${storeId} from PD: ${answer.trim()}`)
+  constructor(storeId: number, response: string) {
+    super(`failed to get the address of store ${storeId} from PD: ${response.trim()}`)
     this.storeId = storeId
   }
 }
@@ -28,11 +28,11 @@ export class StoreNotFoundError extends StrataError {
 /** HTTP access from one node to the others. */
 export interface NodeClusterAccess extends ClusterAccess {
   /** POSTs `body` as JSON to a store's status port, with operator privileges. */
-  changeStore(storeId: number, path: string, body: unknown, signal?: AbortSignal): Promise<HttpAnswer>
+  postToStore(storeId: number, path: string, body: unknown, signal?: AbortSignal): Promise<HttpResponse>
 }
 
 export interface ClusterAccessDeps {
-  readonly askPlacementDriver: ClusterAccess['askPlacementDriver']
+  readonly requestPlacementDriver: ClusterAccess['requestPlacementDriver']
   /** Authenticates requests to status ports that require a token. */
   readonly token: ClusterToken
   /** If omitted, TLS is not used. */
@@ -40,42 +40,42 @@ export interface ClusterAccessDeps {
 }
 
 /** A store that does not respond within this time is considered unreachable. */
-const maxAnswerMs = 5000
+const requestTimeoutMs = 5000
 /** A busy store needs several seconds to read or merge hours of profiles. */
-const maxProfilesMs = 60_000
+const profilesTimeoutMs = 60_000
 
 /** Creates HTTP access to PD and to all stores' status ports, using this node's certificate and the cluster token. */
-export function clusterAccess({ askPlacementDriver, token, security }: ClusterAccessDeps): NodeClusterAccess {
+export function clusterAccess({ requestPlacementDriver, token, security }: ClusterAccessDeps): NodeClusterAccess {
   const callStore = async (
     storeId: number,
     call: Pick<HttpCall, 'method' | 'path' | 'body' | 'signal'>,
-  ): Promise<HttpAnswer> => {
-    const found = await askPlacementDriver(`/pd/api/v1/store/${storeId}`, call.signal)
+  ): Promise<HttpResponse> => {
+    const found = await requestPlacementDriver(`/pd/api/v1/store/${storeId}`, call.signal)
     const text = textOf(found)
     if (found.status !== 200) throw new StoreNotFoundError(storeId, text)
     const { store } = JSON.parse(text) as { readonly store: { readonly status_address?: string } }
     if (!store.status_address) throw new NoStatusPortError(storeId)
     const headers = { authorization: `Bearer ${await token.current()}` }
-    const timeoutMs = call.path.startsWith('/profiles/') ? maxProfilesMs : maxAnswerMs
+    const timeoutMs = call.path.startsWith('/profiles/') ? profilesTimeoutMs : requestTimeoutMs
     const reply = await callHttp({ ...call, address: store.status_address, headers, security, timeoutMs })
     return { status: reply.status, contentType: reply.contentType, body: reply.body }
   }
   return {
-    askPlacementDriver,
-    askStore: (storeId, path, signal) => callStore(storeId, { method: 'GET', path, signal }),
-    changeStore: (storeId, path, body, signal) => callStore(storeId, { method: 'POST', path, body, signal }),
+    requestPlacementDriver,
+    requestStore: (storeId, path, signal) => callStore(storeId, { method: 'GET', path, signal }),
+    postToStore: (storeId, path, body, signal) => callStore(storeId, { method: 'POST', path, body, signal }),
   }
 }
 
 /** Returns a response body as a string. */
-export function textOf({ body }: Pick<HttpAnswer, 'body'>): string {
+export function textOf({ body }: Pick<HttpResponse, 'body'>): string {
   return typeof body === 'string' ? body : new TextDecoder().decode(body)
 }
 
 /** Queries PD over the network. */
-export function askingOver(pd: PdHttp): ClusterAccess['askPlacementDriver'] {
+export function remotePdQuery(pd: PdHttp): ClusterAccess['requestPlacementDriver'] {
   return async (path, signal) => {
-    const { status, text } = await pd.ask(path, signal)
+    const { status, text } = await pd.getRaw(path, signal)
     return { status, contentType: 'application/json', body: text }
   }
 }

@@ -43,7 +43,7 @@ export async function claimClusterApiVersion(
  * Publishes the API version that new stores must use. Every store calls it after joining, so stores can be reconfigured
  * one at a time.
  */
-export async function tellClusterApiVersion(records: ClusterRecords, ownVersion: ApiVersionName): Promise<void> {
+export async function publishClusterApiVersion(records: ClusterRecords, ownVersion: ApiVersionName): Promise<void> {
   const [record] = await records.read(recordName)
   // If two stores write concurrently, either value is acceptable.
   if (record?.text !== ownVersion) await records.replace(recordName, record?.revision ?? 0, ownVersion)

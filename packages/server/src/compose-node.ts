@@ -24,28 +24,30 @@ import {
   dataEndKey,
   dataKey,
   joinCluster,
+  PdWorker,
   type PeerTransport,
   RaftKv,
   RaftStore,
-  RegionAgent,
   replicaStatus,
   type StoreDescription,
   StoreMessages,
 } from '@stratakv/raftstore'
 import { defaultStorageOptions, GcWorker, SafePointGuard, Storage } from '@stratakv/storage'
 import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
-import { type OpenApiMove, openApiMove } from './api-move/open-api-move.ts'
-import { checkRangeDeletion, collectedVersion, presentVersion, switchedVersion } from './api-move/present-version.ts'
+import {
+  checkRangeDeletion,
+  effectiveVersion,
+  gcApiVersion,
+  switchedVersion,
+} from './api-migration/effective-version.ts'
+import { type ApiMigrationHandle, openApiMigration } from './api-migration/open-api-migration.ts'
 import { apiVersionOf, learnRawWrites, rawTimestampOptions, rawVersionKeys } from './api-version.ts'
 import { openChangeData } from './change-data.ts'
-import { claimClusterApiVersion, tellClusterApiVersion } from './cluster-api-version.ts'
+import { claimClusterApiVersion, publishClusterApiVersion } from './cluster-api-version.ts'
 import { type ComposedNode, validStoreAddresses } from './composed-node.ts'
 import { checkConfigArgument } from './config/config.ts'
 import type { Config } from './config/keys.ts'
 import { LiveConfig } from './config/live-config.ts'
-import { FaultyCalls } from './edge/faulty-calls.ts'
-import type { ReadIndex } from './edge/read-index.ts'
-import type { SplitRegion } from './edge/split-region.ts'
 import { EmbeddedClient } from './embedded-client.ts'
 import { openFlowControl } from './flow-manager.ts'
 import { GcCoordinator } from './gc/gc-coordinator.ts'
@@ -53,13 +55,16 @@ import { logGcEvent } from './gc/gc-log.ts'
 import { openTtlSweeper } from './gc/ttl-sweeper.ts'
 import { Heartbeats } from './heartbeats.ts'
 import { openLockManager } from './lock-manager.ts'
-import { silentLogger } from './log/logger.ts'
+import { silentLogger, withComponent } from './log/logger.ts'
 import { machineMemoryBytes } from './machine-memory.ts'
-import { memoryShares } from './memory-shares.ts'
+import { memoryBudgets } from './memory-budgets.ts'
 import { type NodeParts, validNodeParts } from './node-parts.ts'
-import { PlacementDriverNews } from './placement-driver-news.ts'
-import { raftStoreOptions, regionAgentOptions } from './raft-options.ts'
+import { PdErrorLog } from './pd-error-log.ts'
+import { pdWorkerOptions, raftStoreOptions } from './raft-options.ts'
 import { ResolvedTsManager } from './resolved-ts-manager.ts'
+import { FaultyCalls } from './service/faulty-calls.ts'
+import type { ReadIndex } from './service/read-index.ts'
+import type { SplitRegion } from './service/split-region.ts'
 import { type ShutdownStep, shutDown } from './shutdown.ts'
 import { SlowCommands } from './slow/slow-commands.ts'
 import { StoredLocks } from './stored-locks.ts'
@@ -109,14 +114,16 @@ async function compose(
 ): Promise<ComposedNode> {
   const { logEngine, placementDriver } = parts
   const live = new LiveConfig(config, parts.saveConfig, parts.loadConfig)
-  const memory = memoryShares(config, machineMemoryBytes())
-  const answers = new ByteQuota(memory.maxAnswersBytes)
+  const memory = memoryBudgets(config, machineMemoryBytes())
+  const responseQuota = new ByteQuota(memory.maxResponseBytes)
   const clock = parts.clock ?? systemClock()
   const random = parts.random ?? systemRandom()
   const telemetry = parts.telemetry ?? noTelemetry()
   const logger = parts.logger ?? silentLogger()
-  const { apiVersion, canMove, hasMoved } = await presentVersion(
-    { engine: parts.engine, records: parts.records, logger },
+  const raftLogger = withComponent(logger, 'raftstore')
+  const gcLogger = withComponent(logger, 'gc')
+  const { apiVersion, canMigrate, hasMigrated } = await effectiveVersion(
+    { engine: parts.engine, records: parts.records, logger: withComponent(logger, 'api-migration') },
     parts.apiVersion ?? apiVersionOf(config),
   )
   const recordCache =
@@ -129,7 +136,7 @@ async function compose(
   const engine = recordCache ?? parts.engine
   const checksum = parts.checksum ?? createChecksum({ kernels: createKernels(), native: findNativeChecksum() })
   const snapshots = parts.snapshots ?? { fileSystem: createMemoryDisk({ random }), directory: '/snap' }
-  const agentOptions = regionAgentOptions(config)
+  const workerOptions = pdWorkerOptions(config)
   const description: StoreDescription = {
     address: config['server.advertise-addr'] || config['server.addr'],
     peerAddress: '',
@@ -142,16 +149,17 @@ async function compose(
     deployPath: '',
   }
   const { records } = parts
-  if (records !== undefined && !hasMoved) await claimClusterApiVersion(engine, records, apiVersion.name)
+  if (records !== undefined && !hasMigrated) await claimClusterApiVersion(engine, records, apiVersion.name)
   const identity = await joinCluster(engine, placementDriver, description, apiVersion.name, logEngine)
-  if (records !== undefined) await tellClusterApiVersion(records, apiVersion.name)
+  if (records !== undefined) await publishClusterApiVersion(records, apiVersion.name)
   const { storeId } = identity
   const transport = parts.transport?.(identity)
   if (transport !== undefined) undo.push(() => transport.close())
   const messages =
     transport &&
     new StoreMessages(transport, {
-      onRefused: (from, error) => logger.warn('rejected a message from another store', { from, error: String(error) }),
+      onRejected: (from, error) =>
+        raftLogger.warn('rejected a message from another store', { from, error: String(error) }),
     })
   const isMemoryEngine = config['storage.engine'] === 'memory'
   const diskSpaceGate = new DiskSpaceGate({
@@ -170,9 +178,9 @@ async function compose(
       fileSystem: snapshots.fileSystem,
       // On a nearly full disk, a write is acknowledged only once the engine has it, because the engine might run out
       // of space later.
-      mayAnswerEarly: () => diskSpaceGate.isRoomy,
-      onSnapshotDamaged: (regionId, error) =>
-        logger.warn('snapshot file is corrupted; requesting it again (check the disk)', {
+      canAckEarly: () => diskSpaceGate.hasDiskHeadroom,
+      onSnapshotCorrupted: (regionId, error) =>
+        raftLogger.warn('snapshot file is corrupted; requesting it again (check the disk)', {
           regionId,
           error: String(error),
         }),
@@ -198,7 +206,14 @@ async function compose(
   const { flowSignals: signals } = engine
   const flowControl =
     signals && !parts.admission
-      ? openFlowControl({ signals, clock, random, telemetry, logger, config: live })
+      ? openFlowControl({
+          signals,
+          clock,
+          random,
+          telemetry,
+          logger: withComponent(logger, 'flow-control'),
+          config: live,
+        })
       : undefined
   undo.push(async () => flowControl?.close())
   const kv = parts.faults?.wrapKv(raftKv, storeId) ?? raftKv
@@ -213,13 +228,13 @@ async function compose(
       clock,
       telemetry,
       placementDriver,
-      apiVersion: switchedVersion(apiVersion, () => apiMove),
+      apiVersion: switchedVersion(apiVersion, () => apiMigration),
       admission: parts.admission ?? flowControl?.controller ?? unlimitedAdmission(),
       checksum,
-      answers,
+      responseQuota,
       lockWaits: parts.lockWaits ?? lockManager.waits,
       destroyRange: async (cf, start, end) => {
-        if (apiMove?.isMigrating) checkRangeDeletion({ start, end })
+        if (apiMigration?.isMigrating) checkRangeDeletion({ start, end })
         await raftStore.awaitApplied()
         // Delete one region at a time: the range can be arbitrarily large, and the engine may block other writes
         // during each call.
@@ -234,7 +249,7 @@ async function compose(
         }
         await engine.deleteRange(cf, dataKey(from), dataEndKey(end), { sync: true })
         if (cf !== 'lock') return
-        memoryLocks.forgetRange(start, end)
+        memoryLocks.removeRange(start, end)
         resolvedTs.timestamps.locksDestroyed(start, end)
       },
     },
@@ -260,9 +275,19 @@ async function compose(
       },
     },
   )
-  raftStore.guardReads(storage.replicaReadGuard)
+  raftStore.setReadGuard(storage.replicaReadGuard)
   const resolvedTs: ResolvedTsManager = new ResolvedTsManager({
-    ...{ store: raftStore, kv: raftKv, storage, clock, telemetry, logger, placementDriver, config: live, storeId },
+    ...{
+      store: raftStore,
+      kv: raftKv,
+      storage,
+      clock,
+      telemetry,
+      logger: withComponent(logger, 'resolved-ts'),
+      placementDriver,
+      config: live,
+      storeId,
+    },
     rpc: parts.rpc,
     resolveLocks: (region, maxTs, signal) => client.resolveRegionLocks(region, maxTs, signal),
   })
@@ -270,11 +295,19 @@ async function compose(
   const readIndex: ReadIndex = (context, read) => raftKv.readIndex(context, read)
   const diskSpace =
     parts.diskSpace ?? (isMemoryEngine ? memoryEngineSpace(engine, memory.maxMemoryEngineBytes) : undefined)
-  const news = new PlacementDriverNews(logger)
+  const pdLog = new PdErrorLog(withComponent(logger, 'pd-client'))
   const changeData = openChangeData(
     {
-      ...{ clock, telemetry, logger, placementDriver, news, clusterId: identity.clusterId, kv: raftKv },
-      apiVersion: () => (apiMove?.isCommitted ? v2() : apiVersion),
+      ...{
+        clock,
+        telemetry,
+        logger: withComponent(logger, 'cdc'),
+        placementDriver,
+        pdLog,
+        clusterId: identity.clusterId,
+        kv: raftKv,
+      },
+      apiVersion: () => (apiMigration?.isCommitted ? v2() : apiVersion),
       store: raftStore,
       resolved: resolvedTs.timestamps,
       trackRegions: () => resolvedTs.trackRegions(),
@@ -286,7 +319,7 @@ async function compose(
     {
       ...{ clock, telemetry, placementDriver, store: raftStore, kv: raftKv, engine, diskSpaceGate, diskSpace },
       logAvailableBytes: parts.logAvailableBytes,
-      ...{ logger, news },
+      ...{ logger: raftLogger, pdLog },
       openLoopDelay: parts.openLoopDelay,
     },
     {
@@ -301,8 +334,8 @@ async function compose(
       .filter(({ isLeader }) => isLeader)
       .map(({ region }) => region)
   const ttlSweeper = openTtlSweeper(
-    { storage, kv, clock, telemetry, apiVersion, ledRegions: () => (apiMove?.hasCopies ? [] : ledRegions()) },
-    { logger, config: live },
+    { storage, kv, clock, telemetry, apiVersion, ledRegions: () => (apiMigration?.hasCopies ? [] : ledRegions()) },
+    { logger: gcLogger, config: live },
   )
   const { faults } = parts
   const faultyCalls =
@@ -319,10 +352,10 @@ async function compose(
   const splitRegion: SplitRegion = async (context, keys) => {
     const snapshot = await kv.snapshot(context)
     snapshot.release()
-    return agent.split(snapshot.region, keys)
+    return pdWorker.split(snapshot.region, keys)
   }
   let ownAddress = description.address
-  const makeClient = (apiVersion: () => ApiVersionName, options: ClientOptions = {}) =>
+  const createClient = (apiVersion: () => ApiVersionName, options: ClientOptions = {}) =>
     new EmbeddedClient({
       changeDataMethods: changeData.methods,
       faultyCalls,
@@ -335,7 +368,7 @@ async function compose(
         config,
         splitRegion,
         readIndex,
-        apiMove,
+        apiMigration,
       },
       apiVersion,
       placementDriver,
@@ -344,13 +377,22 @@ async function compose(
       ownAddress: () => ownAddress,
       options,
     })
-  const apiMove: OpenApiMove | undefined =
-    parts.records && canMove
-      ? openApiMove({
-          ...{ kv, clock, checksum, placementDriver, storage, storeId, logger, raftStore },
-          makeClient: (options) => makeClient(() => 'V1', options),
+  const apiMigration: ApiMigrationHandle | undefined =
+    parts.records && canMigrate
+      ? openApiMigration({
+          ...{
+            kv,
+            clock,
+            checksum,
+            placementDriver,
+            storage,
+            storeId,
+            logger: withComponent(logger, 'api-migration'),
+            raftStore,
+          },
+          createClient: (options) => createClient(() => 'V1', options),
           records: parts.records,
-          split: (region, keys) => agent.split(region, keys),
+          split: (region, keys) => pdWorker.split(region, keys),
         })
       : undefined
   const gcWorker = new GcWorker({
@@ -360,28 +402,28 @@ async function compose(
     telemetry,
     placementDriver: safePointGuard,
     get apiVersion() {
-      return collectedVersion(apiVersion, apiMove)
+      return gcApiVersion(apiVersion, apiMigration)
     },
     ledRegions,
-    onEvent: (event) => logGcEvent({ logger, news }, event),
+    onEvent: (event) => logGcEvent({ logger: gcLogger, pdLog }, event),
   })
-  const client = makeClient(() => apiMove?.clientVersion ?? storage.apiVersion.name)
+  const client = createClient(() => apiMigration?.clientVersion ?? storage.apiVersion.name)
   const gcCoordinator = new GcCoordinator(
     {
       clock,
       placementDriver,
-      logger,
+      logger: gcLogger,
       telemetry,
       records,
       // Exactly one store leads the first region, so that store coordinates GC.
-      isInCharge: () => raftStore.views().some(({ isLeader, region }) => isLeader && region.startKey.length === 0),
+      isGcLeader: () => raftStore.views().some(({ isLeader, region }) => isLeader && region.startKey.length === 0),
       resolveLocksBefore: (...args) => client.resolveLocksBefore(...args),
     },
     { lifeTimeMs: config['gc.life-time'], runIntervalMs: config['gc.run-interval'] },
   )
   undo.push(() => storage.close())
   const failed = raftStore.failed.then((error) => {
-    logger.error('the store has stopped: fix the cause, usually a failed or full disk, and restart it', {
+    raftLogger.error('the store has stopped: fix the cause, usually a failed or full disk, and restart it', {
       error: String(error),
     })
     return error
@@ -392,19 +434,19 @@ async function compose(
   await Promise.all([storage.awaitMaxTs(), safePointGuard.start()])
   if (recordCache !== undefined && apiVersion.rawVersions !== undefined) learnRawWrites(recordCache, placementDriver)
   resolvedTs.start()
-  const agent = new RegionAgent(
+  const pdWorker = new PdWorker(
     {
       store: raftStore,
       placementDriver,
       clock,
-      onError: (error, regionId) => news.failed('failed to report to PD', error, { regionId }),
+      onError: (error, regionId) => pdLog.failed('failed to report to PD', error, { regionId }),
     },
-    agentOptions,
+    workerOptions,
   )
-  undo.push(() => agent.close())
-  if (apiMove !== undefined) await apiMove.start()
+  undo.push(() => pdWorker.close())
+  if (apiMigration !== undefined) await apiMigration.start()
   // After this, PD can route clients to the regions.
-  await agent.reportAll()
+  await pdWorker.reportAll()
   undo.push(() => heartbeats.close())
   await heartbeats.start()
   gcWorker.start()
@@ -415,30 +457,30 @@ async function compose(
     const timeoutMs = live.current['server.graceful-shutdown-timeout']
     // Without a quorum, a write would block forever, and so would the shutdown steps. Closing the store fails such
     // writes.
-    const late = clock.after(timeoutMs, () => {
+    const timeout = clock.after(timeoutMs, () => {
       logger.warn('graceful shutdown timed out', { afterMs: timeoutMs })
       void raftStore.close().catch(() => {})
     })
     try {
-      await endCommands(timeoutMs)
+      await stopServices(timeoutMs)
     } finally {
-      late.cancel()
+      timeout.cancel()
     }
   }
-  const endCommands = (timeoutMs: number) =>
+  const stopServices = (timeoutMs: number) =>
     shutDown([
       // Clear faults first, because frozen or delayed calls would block the other steps.
       async () => {
         faults?.close()
         faultyCalls?.close()
       },
-      async () => heartbeats.announceEnd(),
+      async () => heartbeats.announceShutdown(),
       // Leader transfer gets half of the timeout, and in-flight commands get the rest.
-      () => raftStore.handOverLeaders(timeoutMs / 2),
+      () => raftStore.evictLeaders(timeoutMs / 2),
       async () => gcCoordinator.close(),
       async () => changeData.close(),
       async () => resolvedTs.close(),
-      async () => apiMove?.close(),
+      async () => apiMigration?.close(),
       () => client.close(),
       () => gcWorker.close(),
       async () => safePointGuard.close(),
@@ -452,7 +494,7 @@ async function compose(
   const close = () =>
     shutDown([
       () => node.drain(),
-      () => agent.close(),
+      () => pdWorker.close(),
       () => heartbeats.close(),
       async () => transport?.close(),
       () => raftStore.close(),
@@ -488,8 +530,8 @@ async function compose(
     changeData,
     flowControl,
     slowCommands,
-    apiMove,
-    answers,
+    apiMigration,
+    responseQuota,
     splitRegion,
     readIndex,
     get raw() {
@@ -505,7 +547,7 @@ async function compose(
       checkArgument('addresses', addresses, validStoreAddresses)
       await placementDriver.putStore({ ...description, ...addresses, id: storeId })
       ownAddress = addresses.address
-      raftStore.greetMembers()
+      raftStore.broadcastWakeUp()
     },
     drain() {
       draining ??= drain()

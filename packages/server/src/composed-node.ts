@@ -12,16 +12,16 @@ import {
 } from '@stratakv/core'
 import type { ReplicaStatus } from '@stratakv/raftstore'
 import type { Storage } from '@stratakv/storage'
-import type { OpenApiMove } from './api-move/open-api-move.ts'
+import type { ApiMigrationHandle } from './api-migration/open-api-migration.ts'
 import type { ChangeData } from './change-data.ts'
 import type { Config } from './config/keys.ts'
 import type { LiveConfig } from './config/live-config.ts'
-import type { ReadIndex } from './edge/read-index.ts'
-import type { SplitRegion } from './edge/split-region.ts'
 import type { FlowManager } from './flow-manager.ts'
 import type { LockManager } from './lock-manager.ts'
 import type { Logger } from './log/logger.ts'
 import type { ResolvedTsManager } from './resolved-ts-manager.ts'
+import type { ReadIndex } from './service/read-index.ts'
+import type { SplitRegion } from './service/split-region.ts'
 import type { SlowCommands } from './slow/slow-commands.ts'
 import type { StoredLocks } from './stored-locks.ts'
 
@@ -82,9 +82,9 @@ export interface ComposedNode {
    * was not provided.
    * @internal
    */
-  readonly apiMove: OpenApiMove | undefined
+  readonly apiMigration: ApiMigrationHandle | undefined
   /** Memory quota for responses, held from when they are built until the client has read them. */
-  readonly answers: ByteQuota
+  readonly responseQuota: ByteQuota
   /** Splits a region that this store leads. */
   readonly splitRegion: SplitRegion
   /** For reads from a replica on this store, whether it leads the region or not. */

@@ -1,4 +1,4 @@
-import { type Clock, type HttpHandler, type HttpRequest, textAnswer } from '@stratakv/core'
+import { type Clock, type HttpHandler, type HttpRequest, textResponse } from '@stratakv/core'
 import { type ClusterAccess, dashboardHttp } from '@stratakv/dashboard'
 import type { ClusterToken } from './access/cluster-token.ts'
 import { signInHttp } from './access/sign-in-http.ts'
@@ -6,11 +6,11 @@ import { clusterAccess } from './cluster-access.ts'
 import { clusterHttp } from './cluster-http.ts'
 import { clusterProfilesHttp } from './cluster-profiles/cluster-profiles-http.ts'
 import type { Config } from './config/keys.ts'
+import { dashboardSwitch } from './dashboard-switch.ts'
 import { channelSecurityOf, isSecured } from './node-security.ts'
-import { pagesSwitch } from './pages-switch.ts'
 
 export interface DashboardPagesDeps {
-  readonly askPlacementDriver: ClusterAccess['askPlacementDriver']
+  readonly requestPlacementDriver: ClusterAccess['requestPlacementDriver']
   readonly token: ClusterToken
   readonly clock: Clock
   /** Serves the API of the Data page. If omitted, requests are forwarded to a store. */
@@ -19,23 +19,24 @@ export interface DashboardPagesDeps {
 
 /** Serves the dashboard under `/dashboard/` with its API and sign-in form, and the cluster-wide profiling API. */
 export function dashboardPages(
-  { askPlacementDriver, token, clock, data }: DashboardPagesDeps,
+  { requestPlacementDriver, token, clock, data }: DashboardPagesDeps,
   config: Config,
 ): HttpHandler {
   const signIn = signInHttp({ token, clock, isEncrypted: isSecured(config) })
-  const access = clusterAccess({ askPlacementDriver, token, ...channelSecurityOf(config) })
+  const access = clusterAccess({ requestPlacementDriver, token, ...channelSecurityOf(config) })
   const pages = dashboardHttp(access)
-  const cluster = clusterHttp(clock, askPlacementDriver)
+  const cluster = clusterHttp(clock, requestPlacementDriver)
   const profiles = clusterProfilesHttp(access, clock)
-  const areOff = pagesSwitch({ clock, askPlacementDriver })
-  const answer = async (request: HttpRequest) => {
-    if (await areOff()) return textAnswer(404, 'the dashboard is disabled: pd-server.dashboard-address is "none"\n')
+  const isDisabled = dashboardSwitch({ clock, requestPlacementDriver })
+  const handleDashboard = async (request: HttpRequest) => {
+    if (await isDisabled())
+      return textResponse(404, 'the dashboard is disabled: pd-server.dashboard-address is "none"\n')
     return (await signIn(request)) ?? (await data?.(request)) ?? (await cluster(request)) ?? pages(request)
   }
-  return (request) => profiles(request) ?? (isBelowDashboard(request) ? answer(request) : undefined)
+  return (request) => profiles(request) ?? (isDashboardPath(request) ? handleDashboard(request) : undefined)
 }
 
-function isBelowDashboard({ path }: HttpRequest): boolean {
+function isDashboardPath({ path }: HttpRequest): boolean {
   return /^\/dashboard(\/|$)/.test(path)
 }
 
@@ -47,10 +48,10 @@ function isBelowDashboard({ path }: HttpRequest): boolean {
  */
 export function withDashboardPages(
   next: HttpHandler,
-  deps: Omit<DashboardPagesDeps, 'askPlacementDriver'>,
+  deps: Omit<DashboardPagesDeps, 'requestPlacementDriver'>,
   config: Config,
 ): HttpHandler {
-  const pages = dashboardPages({ ...deps, askPlacementDriver: askingHere(next) }, config)
+  const pages = dashboardPages({ ...deps, requestPlacementDriver: localPdQuery(next) }, config)
   return (request) => {
     if (request.path === '/config') return pages({ ...request, path: '/continuous_profiling/config' })
     return /^\/(dashboard|continuous_profiling)(\/|$)/.test(request.path) ? pages(request) : next(request)
@@ -58,7 +59,7 @@ export function withDashboardPages(
 }
 
 /** Queries the PD in this process. */
-function askingHere(handle: HttpHandler): ClusterAccess['askPlacementDriver'] {
+function localPdQuery(handle: HttpHandler): ClusterAccess['requestPlacementDriver'] {
   return async (target, signal) => {
     const { pathname: path, searchParams: query, search } = new URL(target, 'http://node')
     const request = { method: 'GET', path, query, search, body: '', ...(signal === undefined ? {} : { signal }) }

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 
 /** Fallback if the limit cannot be read. Most systems allow at least this many. */
-const usualCount = 1024
+const fallbackLimit = 1024
 
 /** The process's file descriptor limit (`ulimit -n`). Node.js raises the soft limit to the hard limit at startup. */
 export function maxDescriptorCount(): number {
@@ -10,6 +10,6 @@ export function maxDescriptorCount(): number {
     return limit === undefined ? Number.POSITIVE_INFINITY : Number(limit)
   } catch {
     // Only Linux has this file.
-    return usualCount
+    return fallbackLimit
   }
 }

@@ -1,7 +1,7 @@
 import type { Clock, Instant, StoreId, Timer } from '@stratakv/core'
 import type { Logger } from './log/logger.ts'
-import type { PdStore } from './pd-http/pd-answers.ts'
 import type { PdHttp } from './pd-http/pd-http.ts'
+import type { PdStore } from './pd-http/pd-responses.ts'
 import { drainOf, StoreDrains } from './pd-http/store-drains.ts'
 
 export interface DrainWatchDeps {
@@ -16,9 +16,9 @@ export interface DrainWatchOptions {
   readonly startTimestamp: number
 }
 
-const lookMs = 10_000
+const pollIntervalMs = 10_000
 /** Retries are quick, so that a brief PD outage does not keep leaders away from a restarted store. */
-const retryMs = 1000
+const retryDelayMs = 1000
 
 /**
  * Ends this store's drain once the store has restarted or the drain has timed out. The store does this itself, because
@@ -37,7 +37,7 @@ export class DrainWatch {
   constructor(deps: DrainWatchDeps, options: DrainWatchOptions) {
     this.#deps = deps
     this.#options = options
-    void this.#look()
+    void this.#poll()
   }
 
   /** Does not wait for in-flight PD requests. */
@@ -46,8 +46,8 @@ export class DrainWatch {
     this.#timer?.cancel()
   }
 
-  async #look(): Promise<void> {
-    const isDone = await this.#endIfOver().then(
+  async #poll(): Promise<void> {
+    const isDone = await this.#endIfDue().then(
       () => true,
       (error) => {
         this.#deps.logger.debug('failed to read the drain state of this store from PD', {
@@ -57,10 +57,10 @@ export class DrainWatch {
       },
     )
     if (this.#closing.signal.aborted) return
-    this.#timer = this.#deps.clock.after(isDone ? lookMs : retryMs, () => void this.#look())
+    this.#timer = this.#deps.clock.after(isDone ? pollIntervalMs : retryDelayMs, () => void this.#poll())
   }
 
-  async #endIfOver(): Promise<void> {
+  async #endIfDue(): Promise<void> {
     const { clock, pd, logger } = this.#deps
     const { storeId, startTimestamp } = this.#options
     const { signal } = this.#closing

@@ -4,8 +4,8 @@ import {
   createClient,
   findKeyspace,
   firstKeyFrom,
-  type LockSweepOptions,
-  type LockSweepReport,
+  type ResolveLocksOptions,
+  type ResolveLocksResult,
   type TikvClient,
 } from '@stratakv/client'
 import {
@@ -23,8 +23,8 @@ import {
   StrataError,
   type Timestamp,
 } from '@stratakv/core'
-import type { FaultyCalls } from './edge/faulty-calls.ts'
-import { type ServedStore, tikvService } from './edge/tikv-service.ts'
+import type { FaultyCalls } from './service/faulty-calls.ts'
+import { type ServedStore, tikvService } from './service/tikv-service.ts'
 
 export interface EmbeddedClientDeps {
   readonly store: ServedStore
@@ -45,7 +45,7 @@ export interface EmbeddedClientDeps {
 }
 
 /** The address of this store for the in-process transport. No socket listens there. */
-const inThisProcess = 'in-this-process:0'
+const inProcessAddress = 'in-this-process:0'
 
 /** The keyspace of `raw`, `txn` and `snapshot` with API V2. Every cluster has it. */
 const defaultKeyspace: ClientKeyspace = { id: 0, name: 'DEFAULT' }
@@ -71,22 +71,22 @@ export class EmbeddedClient {
   }
 
   /** Resolves locks in all keyspaces for GC. It uses the API V1 client, the only one not bound to a keyspace. */
-  resolveLocksBefore(safePoint: Timestamp, options: LockSweepOptions): Promise<LockSweepReport> {
+  resolveLocksBefore(safePoint: Timestamp, options: ResolveLocksOptions): Promise<ResolveLocksResult> {
     return this.#clientOf(undefined).resolveLocksBefore(safePoint, {}, options)
   }
 
   /** Like `resolveLocksBefore`, for the key range of one region. */
-  resolveRegionLocks({ startKey, endKey }: Region, maxTs: Timestamp, signal: AbortSignal): Promise<LockSweepReport> {
+  resolveRegionLocks({ startKey, endKey }: Region, maxTs: Timestamp, signal: AbortSignal): Promise<ResolveLocksResult> {
     const range = { start: firstKeyFrom(startKey), end: firstKeyFrom(endKey) }
     return this.#clientOf(undefined).resolveLocksBefore(maxTs, range, { signal })
   }
 
-  /** @throws KeyspacesOffError, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD client */
+  /** @throws KeyspacesDisabledError, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD client */
   async keyspace(name: string, ...surplus: []): Promise<TikvClient> {
     checkArgument('name', name, is.nonEmptyString)
     checkNoSurplus(1, surplus)
     const apiVersion = this.#deps.apiVersion()
-    if (apiVersion !== 'V2') throw new KeyspacesOffError(apiVersion)
+    if (apiVersion !== 'V2') throw new KeyspacesDisabledError(apiVersion)
     return this.#clientOf(await findKeyspace(this.#deps.placementDriver, name))
   }
 
@@ -104,7 +104,7 @@ export class EmbeddedClient {
   #clientOf(keyspace: ClientKeyspace | undefined): TikvClient {
     let client = this.#clients.get(keyspace?.id)
     if (client === undefined) {
-      client = this.#make(keyspace)
+      client = this.#create(keyspace)
       this.#clients.set(keyspace?.id, client)
     }
     // A client created after `close` is closed immediately, so that its calls fail with ClosedError.
@@ -112,7 +112,7 @@ export class EmbeddedClient {
     return client
   }
 
-  #make(keyspace: ClientKeyspace | undefined): TikvClient {
+  #create(keyspace: ClientKeyspace | undefined): TikvClient {
     const { store, placementDriver, random, options } = this.#deps
     const { clock, telemetry } = store
     this.#rpc ??= this.#connect()
@@ -132,14 +132,14 @@ export class EmbeddedClient {
       ...tikvService({ node: store, transport: 'call', faultyCalls, onUnexpectedError }),
       ...changeDataMethods,
     ]
-    servers.serve(inThisProcess, faultyCalls?.storeMethods(methods) ?? methods)
-    return toStores(inProcessRpc({ clock: store.clock }, servers), this.#deps)
+    servers.serve(inProcessAddress, faultyCalls?.storeMethods(methods) ?? methods)
+    return routeByAddress(inProcessRpc({ clock: store.clock }, servers), this.#deps)
   }
 }
 
 /** `node.keyspace` was called, but the node does not use API V2. */
-export class KeyspacesOffError extends StrataError {
-  readonly code = 'SERVER_KEYSPACES_OFF'
+export class KeyspacesDisabledError extends StrataError {
+  readonly code = 'SERVER_KEYSPACES_DISABLED'
   readonly apiVersion: ApiVersionName
   constructor(apiVersion: ApiVersionName) {
     super(
@@ -150,16 +150,16 @@ export class KeyspacesOffError extends StrataError {
 }
 
 /** Sends calls for this store's own address to `own`, and all others to `others`. */
-function toStores(own: Rpc, { others, ownAddress }: EmbeddedClientDeps): Rpc {
+function routeByAddress(own: Rpc, { others, ownAddress }: EmbeddedClientDeps): Rpc {
   const isOwn = (address: string) => others === undefined || address === ownAddress()
   return {
     supports: own.supports,
     unary: (address, method, request, options) =>
       isOwn(address)
-        ? own.unary(inThisProcess, method, request, options)
+        ? own.unary(inProcessAddress, method, request, options)
         : others!.unary(address, method, request, options),
     stream: (address, method, options) =>
-      isOwn(address) ? own.stream(inThisProcess, method, options) : others!.stream(address, method, options),
+      isOwn(address) ? own.stream(inProcessAddress, method, options) : others!.stream(address, method, options),
     close: () => own.close(),
   }
 }

@@ -1,15 +1,15 @@
-import { type HttpHandler, jsonAnswer, type TreeDebt, textAnswer } from '@stratakv/core'
+import { type CompactionBacklog, type HttpHandler, jsonResponse, textResponse } from '@stratakv/core'
 import type { FlowController, FlowLimits, RecordedFlowStep } from '@stratakv/flow-control'
 
 /** The current write limits; `null` means unlimited. */
 export interface FlowLimitsReport {
   readonly bytes_per_second: number | null
   /** Fraction of commands that are randomly rejected, from 0 to 1. */
-  readonly refused_share: number
+  readonly rejected_ratio: number
 }
 
 /** The compaction backlog of one LSM tree. */
-export interface TreeDebtReport {
+export interface TreeBacklogReport {
   readonly column_families: readonly string[]
   readonly waiting_memtables: number
   readonly level0_files: number
@@ -21,14 +21,14 @@ export interface FlowStepReport extends FlowLimitsReport {
   readonly action: string
   readonly cause: string
   readonly column_family: string
-  readonly debts: readonly TreeDebtReport[]
+  readonly backlogs: readonly TreeBacklogReport[]
 }
 
 /** The body of `GET /flow-control`. */
 export interface FlowReport extends FlowLimitsReport {
   /** `null` if flow control is disabled. */
   readonly policy: string | null
-  readonly debts: readonly TreeDebtReport[]
+  readonly backlogs: readonly TreeBacklogReport[]
   /** The last 1,000 steps, the newest last. */
   readonly steps: readonly FlowStepReport[]
 }
@@ -40,36 +40,37 @@ export interface FlowReport extends FlowLimitsReport {
 export function flowHttp(controller: FlowController | undefined): HttpHandler {
   return ({ method, path }) => {
     if (path !== '/flow-control') return undefined
-    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'method not allowed: use GET\n')
-    return jsonAnswer(200, reportOf(controller))
+    if (method !== 'GET' && method !== 'HEAD') return textResponse(405, 'method not allowed: use GET\n')
+    return jsonResponse(200, reportOf(controller))
   }
 }
 
 function reportOf(controller: FlowController | undefined): FlowReport {
-  if (controller === undefined) return { policy: null, bytes_per_second: null, refused_share: 0, debts: [], steps: [] }
+  if (controller === undefined)
+    return { policy: null, bytes_per_second: null, rejected_ratio: 0, backlogs: [], steps: [] }
   return {
     policy: controller.policy?.name ?? null,
     ...limitsReport(controller.limits),
-    debts: controller.debts.map(debtReport),
+    backlogs: controller.backlogs.map(backlogReport),
     steps: controller.steps.map(stepReport),
   }
 }
 
-function stepReport({ unixMs, action, cause, cf, limits, debts }: RecordedFlowStep): FlowStepReport {
+function stepReport({ unixMs, action, cause, cf, limits, backlogs }: RecordedFlowStep): FlowStepReport {
   const time = new Date(unixMs).toISOString()
-  return { time, action, cause, column_family: cf, ...limitsReport(limits), debts: debts.map(debtReport) }
+  return { time, action, cause, column_family: cf, ...limitsReport(limits), backlogs: backlogs.map(backlogReport) }
 }
 
-function limitsReport({ bytesPerSecond, refusedShare }: FlowLimits): FlowLimitsReport {
+function limitsReport({ bytesPerSecond, discardRatio }: FlowLimits): FlowLimitsReport {
   const isUnlimited = bytesPerSecond === Number.POSITIVE_INFINITY
-  return { bytes_per_second: isUnlimited ? null : Math.round(bytesPerSecond), refused_share: refusedShare }
+  return { bytes_per_second: isUnlimited ? null : Math.round(bytesPerSecond), rejected_ratio: discardRatio }
 }
 
-function debtReport(debt: TreeDebt): TreeDebtReport {
+function backlogReport(backlog: CompactionBacklog): TreeBacklogReport {
   return {
-    column_families: debt.columnFamilies,
-    waiting_memtables: debt.waitingMemtables,
-    level0_files: debt.level0Files,
-    pending_compaction_bytes: debt.pendingCompactionBytes,
+    column_families: backlog.columnFamilies,
+    waiting_memtables: backlog.waitingMemtables,
+    level0_files: backlog.level0Files,
+    pending_compaction_bytes: backlog.pendingCompactionBytes,
   }
 }

@@ -1,16 +1,16 @@
-import type { Clock, EngineBrakes, FlowSignals, Random, Telemetry } from '@stratakv/core'
+import type { Clock, FlowSignals, Random, Telemetry, WriteStallThresholds } from '@stratakv/core'
 import {
   AdaptivePolicy,
   adaptiveThresholds,
   FlowController,
   type FlowPolicy,
   type FlowThresholds,
-  thresholdsBelowBrakes,
+  thresholdsBelowWriteStall,
   tikvPolicy,
 } from '@stratakv/flow-control'
 import type { Config } from './config/keys.ts'
 import type { LiveConfig } from './config/live-config.ts'
-import { FlowNews } from './flow-news.ts'
+import { FlowLog } from './flow-log.ts'
 import type { Logger } from './log/logger.ts'
 
 export interface FlowManagerDeps {
@@ -31,14 +31,14 @@ export interface FlowManager {
 /** Sets up `@stratakv/flow-control` from `storage.flow-control.*` and applies online changes of these keys. */
 export function openFlowControl(deps: FlowManagerDeps): FlowManager {
   const { signals, clock, logger, config } = deps
-  const news = new FlowNews(clock, logger)
-  let chosen = choosePolicy(config.current, signals.brakes, logger)
-  const controller = new FlowController({ ...deps, onStep: (step) => news.tell(step) }, chosen?.policy)
-  config.follow((values) => {
+  const flowLog = new FlowLog(clock, logger)
+  let chosen = choosePolicy(config.current, signals.stallThresholds, logger)
+  const controller = new FlowController({ ...deps, onStep: (step) => flowLog.record(step) }, chosen?.policy)
+  config.onChange((values) => {
     const isSame = chosen?.name === nameOf(values)
-    if (isSame) chosen?.follow(values)
+    if (isSame) chosen?.update(values)
     else {
-      chosen = choosePolicy(values, signals.brakes, logger)
+      chosen = choosePolicy(values, signals.stallThresholds, logger)
       controller.policy = chosen?.policy
     }
   })
@@ -46,7 +46,7 @@ export function openFlowControl(deps: FlowManagerDeps): FlowManager {
     controller,
     close() {
       controller.close()
-      news.close()
+      flowLog.close()
     },
   }
 }
@@ -55,30 +55,30 @@ interface ChosenPolicy {
   readonly name: string
   readonly policy: FlowPolicy
   /** Applies changed thresholds, keeping the policy's state. */
-  follow(values: Config): void
+  update(values: Config): void
 }
 
 function nameOf(values: Config): string | undefined {
   return values['storage.flow-control.enable'] ? values['storage.flow-control.policy'] : undefined
 }
 
-function choosePolicy(values: Config, brakes: EngineBrakes, logger: Logger): ChosenPolicy | undefined {
+function choosePolicy(values: Config, stallThresholds: WriteStallThresholds, logger: Logger): ChosenPolicy | undefined {
   const name = nameOf(values)
   if (name === undefined) return undefined
   if (name === 'adaptive') {
-    const of = (from: Config) => adaptiveThresholds(from['storage.flow-control.l0-files-threshold'], brakes)
+    const of = (from: Config) => adaptiveThresholds(from['storage.flow-control.l0-files-threshold'], stallThresholds)
     const policy = new AdaptivePolicy(of(values))
     logger.debug('flow control', { policy: name, ...policy.thresholds })
     return {
       name,
       policy,
-      follow(changed) {
+      update(changed) {
         policy.thresholds = of(changed)
       },
     }
   }
   const of = (from: Config): FlowThresholds => {
-    const { thresholds, notes } = thresholdsBelowBrakes(tikvThresholds(from), brakes)
+    const { thresholds, notes } = thresholdsBelowWriteStall(tikvThresholds(from), stallThresholds)
     for (const note of notes) logger.info(note)
     return thresholds
   }
@@ -86,7 +86,7 @@ function choosePolicy(values: Config, brakes: EngineBrakes, logger: Logger): Cho
   return {
     name,
     policy,
-    follow(changed) {
+    update(changed) {
       policy.thresholds = of(changed)
     },
   }

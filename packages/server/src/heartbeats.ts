@@ -2,9 +2,9 @@ import type { Clock, DiskSpace, KvEngine, PlacementDriver, StoreStats, Telemetry
 import type { DiskSpaceGate, KvFlow, RaftKv, RaftStore } from '@stratakv/raftstore'
 import type { Logger } from './log/logger.ts'
 import type { LoopDelay } from './loop-delay.ts'
-import type { PlacementDriverNews } from './placement-driver-news.ts'
-import { type StoreFigures, storeFigures } from './store-figures.ts'
+import type { PdErrorLog } from './pd-error-log.ts'
 import { StoreHealth } from './store-health.ts'
+import { type StoreMetrics, storeMetrics } from './store-metrics.ts'
 
 export interface HeartbeatDeps {
   readonly clock: Clock
@@ -21,7 +21,7 @@ export interface HeartbeatDeps {
   /** If `undefined`, event loop delay is not measured. */
   readonly openLoopDelay: (() => LoopDelay) | undefined
   readonly logger: Logger
-  readonly news: PlacementDriverNews
+  readonly pdLog: PdErrorLog
 }
 
 export interface HeartbeatOptions {
@@ -40,7 +40,7 @@ const diskIntervalMs = 1000
 export class Heartbeats {
   readonly #deps: HeartbeatDeps
   readonly #options: HeartbeatOptions
-  readonly #figures: StoreFigures
+  readonly #metrics: StoreMetrics
   #health: StoreHealth | undefined
   readonly #timers = new Set<Timer>()
   /** In-flight disk and engine operations, which `close` waits for. */
@@ -48,14 +48,14 @@ export class Heartbeats {
   #space: DiskSpace = { capacityBytes: 0, availableBytes: 0 }
   #reportedFlow: KvFlow = { bytesWritten: 0, keysWritten: 0, bytesRead: 0, keysRead: 0 }
   #intervalStart: number
-  #isRelieving = false
-  #isEnding = false
+  #isReclaiming = false
+  #isShuttingDown = false
   #isClosed = false
 
   constructor(deps: HeartbeatDeps, options: HeartbeatOptions) {
     this.#deps = deps
     this.#options = options
-    this.#figures = storeFigures(deps.telemetry)
+    this.#metrics = storeMetrics(deps.telemetry)
     this.#intervalStart = this.#unixSeconds()
   }
 
@@ -67,9 +67,9 @@ export class Heartbeats {
   /** Resolves after the first check of the disk and the first heartbeat. Later ones follow by timer. */
   async start(): Promise<void> {
     this.#health = new StoreHealth({ ...this.#deps, loopDelay: this.#deps.openLoopDelay?.() }, this.#options)
-    await this.#lookAtDisk()
+    await this.#checkDisk()
     await this.#reportStore()
-    this.#repeat('disk space check', diskIntervalMs, () => this.#lookAtDisk())
+    this.#repeat('disk space check', diskIntervalMs, () => this.#checkDisk())
     this.#repeat('store heartbeat', this.#options.storeIntervalMs, () => this.#reportStore())
   }
 
@@ -77,8 +77,8 @@ export class Heartbeats {
    * Reports the store as busy, so that PD schedules no leaders to it while it transfers its own at shutdown. Does not
    * wait for the response, because PD may be unreachable.
    */
-  announceEnd(): void {
-    this.#isEnding = true
+  announceShutdown(): void {
+    this.#isShuttingDown = true
     this.#reportStore().catch(() => {})
   }
 
@@ -96,7 +96,7 @@ export class Heartbeats {
       this.#timers.delete(timer)
       // Failures are only logged, because PD tolerates an occasional missed heartbeat.
       void work()
-        .catch((error) => this.#isClosed || this.#deps.news.failed(`${what} failed`, error))
+        .catch((error) => this.#isClosed || this.#deps.pdLog.failed(`${what} failed`, error))
         .then(() => this.#repeat(what, intervalMs, work))
     })
     this.#timers.add(timer)
@@ -111,7 +111,7 @@ export class Heartbeats {
     }
   }
 
-  async #lookAtDisk(): Promise<void> {
+  async #checkDisk(): Promise<void> {
     const { diskSpace, diskSpaceGate, logAvailableBytes, logger, store } = this.#deps
     if (diskSpace === undefined) return
     const wasLow = diskSpaceGate.isLow
@@ -121,7 +121,7 @@ export class Heartbeats {
       availableBytes = Math.min(availableBytes, await this.#run(logAvailableBytes()))
     if (this.#isClosed) return
     diskSpaceGate.report(availableBytes)
-    if (diskSpaceGate.isLow && store.failure === undefined) this.#relieve()
+    if (diskSpaceGate.isLow && store.failure === undefined) this.#reclaimSpace()
     if (diskSpaceGate.isLow === wasLow) return
     const fields = { availableBytes }
     if (wasLow) logger.info('disk space is back above storage.reserve-space: accepting new data again', fields)
@@ -129,20 +129,18 @@ export class Heartbeats {
   }
 
   /** Reclaims space in the background without blocking disk checks. Runs never overlap. */
-  #relieve(): void {
-    if (this.#isRelieving) return
-    this.#isRelieving = true
-    this.#run(this.#deps.store.relieveDisk())
-      .catch((error) =>
-        this.#deps.logger.warn('failed to reclaim disk space', { error: String(error) }),
-      )
+  #reclaimSpace(): void {
+    if (this.#isReclaiming) return
+    this.#isReclaiming = true
+    this.#run(this.#deps.store.reclaimDiskSpace())
+      .catch((error) => this.#deps.logger.warn('failed to reclaim disk space', { error: String(error) }))
       .then(() => {
-        this.#isRelieving = false
+        this.#isReclaiming = false
       })
   }
 
   async #reportStore(): Promise<void> {
-    const { kv, store, placementDriver, news } = this.#deps
+    const { kv, store, placementDriver, pdLog } = this.#deps
     if (store.failure !== undefined) return
     const { flow } = kv
     const reported = this.#reportedFlow
@@ -171,13 +169,13 @@ export class Heartbeats {
       startTimestamp: this.#options.startTimestamp,
       hotReads: store.takeHotReads(),
       ...health,
-      isBusy: this.#isEnding || (health?.isBusy ?? false),
+      isBusy: this.#isShuttingDown || (health?.isBusy ?? false),
     }
-    this.#figures.report(stats, views.filter(({ isLeader }) => isLeader).length)
-    this.#figures.flow(flow)
-    this.#figures.debts(this.#deps.engine.flowSignals)
+    this.#metrics.report(stats, views.filter(({ isLeader }) => isLeader).length)
+    this.#metrics.flow(flow)
+    this.#metrics.backlog(this.#deps.engine.flowSignals)
     await placementDriver.storeHeartbeat(stats)
-    news.answered()
+    pdLog.succeeded()
     this.#reportedFlow = flow
     this.#intervalStart = intervalEnd
   }
@@ -190,7 +188,7 @@ export class Heartbeats {
         async (cf) => [cf, await engine.approximateSizeBytes(cf, all, all)] as const,
       ),
     )
-    this.#figures.sizes(sizes)
+    this.#metrics.sizes(sizes)
     return sizes.reduce((sum, [, size]) => sum + size, 0)
   }
 

@@ -1,8 +1,8 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
-import { assert, type HttpAnswer, type HttpHandler, textAnswer } from '@stratakv/core'
+import { assert, type HttpHandler, type HttpResponse, textResponse } from '@stratakv/core'
 import type { HttpGate } from './access/http-gate.ts'
 import { audienceOf } from './access/path-audience.ts'
-import { compressedAnswer } from './compressed-answer.ts'
+import { compressResponse } from './compress-response.ts'
 
 /** Larger request bodies are rejected. No request needs more than a small JSON object. */
 const maxBodyBytes = 1024 * 1024
@@ -17,38 +17,38 @@ export interface HttpListenerDeps {
 /** Serves `handle` over HTTP to the clients that `gate` authorizes. */
 export function httpListener(deps: HttpListenerDeps): RequestListener {
   return async (request, response) => {
-    const answer = await answerTo(request, deps, goneSignal(response))
+    const reply = await handleRequest(request, deps, disconnectSignal(response))
     // Close the connection, so that the unread rest of an oversized body is not parsed as the next request.
     const end = request.complete ? {} : { connection: 'close' }
-    const type = { 'content-type': answer.contentType, 'x-content-type-options': 'nosniff' }
-    response.writeHead(answer.status, { ...type, ...answer.headers, ...end }).end(answer.body)
+    const type = { 'content-type': reply.contentType, 'x-content-type-options': 'nosniff' }
+    response.writeHead(reply.status, { ...type, ...reply.headers, ...end }).end(reply.body)
   }
 }
 
 /** Never rejects. An unhandled rejection in a request listener would terminate the process. */
-async function answerTo(
+async function handleRequest(
   request: IncomingMessage,
   { handle, gate, report }: HttpListenerDeps,
   signal: AbortSignal,
-): Promise<HttpAnswer> {
+): Promise<HttpResponse> {
   const url = parseTarget(request.url)
-  if (url === undefined) return textAnswer(400, 'the request target is not a path\n')
+  if (url === undefined) return textResponse(400, 'the request target is not a path\n')
   const { method = 'GET' } = request
   const { pathname: path, searchParams: query, search } = url
   try {
-    const refused = await gate.refuse(request, path)
-    if (refused !== undefined) return refused
+    const rejection = await gate.authorize(request, path)
+    if (rejection !== undefined) return rejection
     const body = await readBody(request)
-    if (body === undefined) return textAnswer(413, `the request body exceeds the limit of ${maxBodyBytes} bytes\n`)
-    const answer = await handle({ method, path, query, search, headers: joinedHeaders(request), body, signal })
-    if (answer === undefined) return textAnswer(404, '404 page not found\n')
-    const hasRule = answer.status === 404 || audienceOf(method, path) !== undefined
+    if (body === undefined) return textResponse(413, `the request body exceeds the limit of ${maxBodyBytes} bytes\n`)
+    const reply = await handle({ method, path, query, search, headers: joinedHeaders(request), body, signal })
+    if (reply === undefined) return textResponse(404, '404 page not found\n')
+    const hasRule = reply.status === 404 || audienceOf(method, path) !== undefined
     assert(hasRule, `no rule in access/path-audience.ts covers ${path}`)
-    return method === 'HEAD' ? answer : await compressedAnswer(answer, request.headers['accept-encoding']?.toString())
+    return method === 'HEAD' ? reply : await compressResponse(reply, request.headers['accept-encoding']?.toString())
   } catch (error) {
     // A client disconnecting mid-request is not a server error.
     if (!request.socket.destroyed) report(path, error)
-    return textAnswer(500, error instanceof Error ? error.message : String(error))
+    return textResponse(500, error instanceof Error ? error.message : String(error))
   }
 }
 
@@ -58,12 +58,12 @@ export function parseTarget(target = '/'): URL | undefined {
 }
 
 /** Aborted when the client closes its connection before the response has been sent. */
-function goneSignal(response: ServerResponse): AbortSignal {
-  const gone = new AbortController()
+function disconnectSignal(response: ServerResponse): AbortSignal {
+  const disconnected = new AbortController()
   response.on('close', () => {
-    if (!response.writableFinished) gone.abort()
+    if (!response.writableFinished) disconnected.abort()
   })
-  return gone.signal
+  return disconnected.signal
 }
 
 /** Node.js represents some repeated headers as arrays. */

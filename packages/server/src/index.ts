@@ -17,7 +17,7 @@ export {
   expiredLocks,
   type LockReport,
   type LocksReport,
-  type MoveStatus,
+  type OperatorCount,
   type RegionCounts,
   type RunningWaitReport,
   type SchedulerStatus,
@@ -25,8 +25,8 @@ export {
   type WaitReport,
 } from '@stratakv/dashboard'
 export { readToken, replaceToken } from './access/cluster-token.ts'
-export { txnRecordKindOf } from './api-move/obstacles.ts'
-export type { StoredPair } from './api-move/region-scan.ts'
+export { txnRecordKindOf } from './api-migration/blockers.ts'
+export type { StoredPair } from './api-migration/region-scan.ts'
 export type { ChangeData } from './change-data.ts'
 export { ClusterApiVersionError } from './cluster-api-version.ts'
 export { composeNode, LogEngineMissingError, tikvVersion } from './compose-node.ts'
@@ -44,8 +44,8 @@ export {
 } from './config/config.ts'
 export { ConfigFileError, ConfigValueError, ConfigValuesError } from './config/errors.ts'
 export type { FlowPolicyName } from './config/flow-keys.ts'
-export { JoinPlaceError } from './config/join-list.ts'
-export type { ConfigKey } from './config/key-kinds.ts'
+export { JoinAddressError } from './config/join-list.ts'
+export type { ConfigKey } from './config/key-types.ts'
 export { type Config, type ConfigKeyName, configKeys, type IoBackend } from './config/keys.ts'
 export {
   ConfigChangeError,
@@ -58,16 +58,16 @@ export {
 } from './config/live-config.ts'
 export { formatDuration, formatSize, parseDuration, parseSize } from './config/quantities.ts'
 export {
-  DamagedMarkerError,
   DataDirectoryClusterError,
   DataDirectoryIncompleteError,
   DataDirectoryInUseError,
   DataDirectoryTooNewError,
   EngineMismatchError,
   ForeignDataDirectoryError,
+  MarkerCorruptionError,
 } from './data-directory/errors.ts'
 export { DiskHangError } from './disk-watchdog.ts'
-export { type DoctorOptions, examineDirectory, NotThereError } from './doctor/doctor.ts'
+export { DataDirectoryNotFoundError, type DoctorOptions, examineDirectory } from './doctor/doctor.ts'
 export type {
   DirectoryFacts,
   DoctorDeps,
@@ -77,10 +77,8 @@ export type {
 } from './doctor/examination.ts'
 export type { Finding, FindingCode, RepairKind, Severity } from './doctor/finding.ts'
 export type { RecordCounts } from './doctor/record-check.ts'
-export type { ReadIndex } from './edge/read-index.ts'
-export type { SplitRegion } from './edge/split-region.ts'
-export { KeyspacesOffError } from './embedded-client.ts'
-export { FaultRuleError, FaultsExposedError, FaultsOffError } from './faults/errors.ts'
+export { KeyspacesDisabledError } from './embedded-client.ts'
+export { FaultRuleError, FaultsDisabledError, FaultsExposedError } from './faults/errors.ts'
 export {
   type CallFaultRule,
   callFaults,
@@ -91,12 +89,12 @@ export {
   delayFaults,
   diskFaults,
   type FaultedCalls,
-  type FaultOdds,
   type FaultRule,
+  type FaultTrigger,
   type RegionFault,
   regionFaults,
 } from './faults/fault-rule.ts'
-export type { ArmedFault } from './faults/fault-table.ts'
+export type { ActiveFault } from './faults/fault-table.ts'
 export type { FaultOptions, Faults, FrozenPart } from './faults/node-faults.ts'
 export type { FlowManager } from './flow-manager.ts'
 export { AddressTakenError } from './listen.ts'
@@ -104,33 +102,35 @@ export type { LockManager, RecentDeadlock } from './lock-manager.ts'
 export { LogFileError, type LogFileOptions } from './log/log-file.ts'
 export { type LogFields, type Logger, type LogLevel, type LogOptions, pinoLogger, silentLogger } from './log/logger.ts'
 export type { LoopDelay } from './loop-delay.ts'
-export type { MemoryShares } from './memory-shares.ts'
+export type { MemoryBudgets } from './memory-budgets.ts'
 export { IoBackendUnavailableError } from './node-disk.ts'
-export {
-  type Endpoints,
-  type NodeEdgesDeps,
-  type ServedNode,
-  serveNode,
-} from './node-edges.ts'
-export type { NodeIdentity, NodeParts, SnapshotPlace } from './node-parts.ts'
+export type { NodeIdentity, NodeParts, SnapshotLocation } from './node-parts.ts'
 export { JoinMissingError } from './node-pd.ts'
 export type { NodeProfiler } from './node-profiler.ts'
+export {
+  type Endpoints,
+  type ServedNode,
+  type ServeNodeDeps,
+  serveNode,
+} from './node-server.ts'
 export { type AwaitPlacementDriverDeps, awaitPlacementDriver, PdConnection } from './pd-connection.ts'
 export { clusterStatus } from './pd-http/cluster-status.ts'
 export { callHttp, type HttpCall, type HttpReply } from './pd-http/http-call.ts'
-export type { PdPeer, PdRegion, PdRegions, PdStore, PdStores } from './pd-http/pd-answers.ts'
 export {
-  type CarryHttp,
+  type HttpTransport,
   PdHttp,
   type PdHttpOptions,
-  PdHttpRefusedError,
+  PdHttpStatusError,
   PdHttpUnreachableError,
 } from './pd-http/pd-http.ts'
+export type { PdPeer, PdRegion, PdRegions, PdStore, PdStores } from './pd-http/pd-responses.ts'
 export { drainOf, type StoreDrain, StoreDrains } from './pd-http/store-drains.ts'
 export { PlacementDriverMemberNode } from './placement-driver-member-node.ts'
 export { PlacementDriverNode, type PlacementDriverNodeOptions } from './placement-driver-node.ts'
 export { type MetricDistribution, type PrometheusTelemetry, prometheusTelemetry } from './prometheus-telemetry.ts'
 export { raftStoreOptions } from './raft-options.ts'
+export type { ReadIndex } from './service/read-index.ts'
+export type { SplitRegion } from './service/split-region.ts'
 export type { SlowCommand, SlowCommands } from './slow/slow-commands.ts'
 export { StorageNode, type StorageNodeOptions } from './storage-node.ts'
 export { storeMethods } from './store-methods.ts'

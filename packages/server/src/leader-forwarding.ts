@@ -1,4 +1,4 @@
-import type { HttpAnswer, HttpRequest } from '@stratakv/core'
+import type { HttpRequest, HttpResponse } from '@stratakv/core'
 import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
 import type { GroupMember } from '@stratakv/pd-scheduler'
 import { callHttp } from './pd-http/http-call.ts'
@@ -12,13 +12,13 @@ export interface LeaderForwardingOptions {
 const timeoutMs = 10_000
 
 /** Forwards HTTP requests to the PD leader, as PD 6.1 does (pkg/apiutil/serverapi/middleware.go). */
-export function forwardingToLeader({ name, security }: LeaderForwardingOptions) {
-  return async (request: HttpRequest, leader: GroupMember): Promise<HttpAnswer> => {
+export function leaderForwarder({ name, security }: LeaderForwardingOptions) {
+  return async (request: HttpRequest, leader: GroupMember): Promise<HttpResponse> => {
     // Forward the raw query string: keys in it are bytes, which `query` would decode as UTF-8.
     const { method, path, query, search = query.toString(), body } = request
     // The leader requires the same token as this member.
     const authorization = request.headers?.authorization
-    const answer = await callHttp({
+    const response = await callHttp({
       method,
       address: new URL(leader.clientUrls[0]!).host,
       path: search === '' ? path : `${path}?${search.replace(/^\?/, '')}`,
@@ -27,6 +27,6 @@ export function forwardingToLeader({ name, security }: LeaderForwardingOptions) 
       security,
       timeoutMs,
     })
-    return { status: answer.status, contentType: answer.contentType, body: answer.text }
+    return { status: response.status, contentType: response.contentType, body: response.text }
   }
 }

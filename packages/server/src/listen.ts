@@ -9,9 +9,9 @@ import type { Logger } from './log/logger.ts'
 export type ServingLimits = Omit<RpcServerOptions, 'host' | 'port'>
 
 /** @param responseQuota memory quota for responses, shared by all ports of a node */
-export function servingLimits(config: Config, answers: ByteQuota): ServingLimits {
+export function servingLimits(config: Config, responseQuota: ByteQuota): ServingLimits {
   return {
-    unreadReplies: { total: answers, maxConnectionBytes: answers.limitBytes / 4 },
+    unreadReplies: { total: responseQuota, maxConnectionBytes: responseQuota.limitBytes / 4 },
     maxReceiveBytes: config['server.grpc-receive-size-max'],
     maxConcurrentStreams: config['server.grpc-concurrent-stream'],
     // Each of up to three ports gets a quarter. The rest is reserved for files, because a store that cannot open its
@@ -21,7 +21,7 @@ export function servingLimits(config: Config, answers: ByteQuota): ServingLimits
 }
 
 /** Logs errors that no handler mapped to a response. Each is a bug, so the stack is logged too. */
-export function reportingUnexpected(logger: Logger): ReportUnexpected {
+export function unexpectedErrorLogger(logger: Logger): ReportUnexpected {
   return (path, error) => {
     logger.error(`${path} failed unexpectedly`, {
       error: error instanceof Error ? (error.stack ?? error.message) : String(error),

@@ -2,15 +2,15 @@ import type { Clock, MethodBinding, PlacementDriver, Rpc, Telemetry } from '@str
 import {
   createDeadlockDetector,
   createLockTable,
-  createLockWaits,
+  createWaiterManager,
   type Deadlock,
   type LockTable,
-  type LockWaitTable,
+  type WaiterManager,
 } from '@stratakv/pessimistic-lock'
 import type { Config } from './config/keys.ts'
 import type { LiveConfig } from './config/live-config.ts'
-import { deadlockLink } from './edge/deadlock-link.ts'
-import { deadlockService } from './edge/deadlock-service.ts'
+import { deadlockLink } from './service/deadlock-link.ts'
+import { deadlockService } from './service/deadlock-service.ts'
 
 export interface LockManagerDeps {
   readonly clock: Clock
@@ -34,7 +34,7 @@ const maxRecentCount = 100
 /** A store's pessimistic locking: the in-memory lock table, the lock waiters and the deadlock detector. */
 export interface LockManager {
   readonly table: LockTable
-  readonly waits: LockWaitTable
+  readonly waits: WaiterManager
   /** The most recent deadlocks, oldest first. */
   readonly recentDeadlocks: readonly RecentDeadlock[]
   /** Methods that other stores and clients call. */
@@ -56,7 +56,7 @@ export function openLockManager({ clock, telemetry, placementDriver, rpc, config
     { clock, telemetry, link: deadlockLink({ placementDriver, rpc }) },
     { edgeTtlMs: timeoutOf(config.current) },
   )
-  const waits = createLockWaits(
+  const waits = createWaiterManager(
     {
       clock,
       telemetry,
@@ -73,7 +73,7 @@ export function openLockManager({ clock, telemetry, placementDriver, rpc, config
     },
     waitOptions(config.current),
   )
-  config.follow((values) => {
+  config.onChange((values) => {
     waits.update(waitOptions(values))
     detector.update({ edgeTtlMs: timeoutOf(values) })
   })

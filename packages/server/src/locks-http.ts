@@ -1,9 +1,9 @@
 import {
   type Clock,
   type HttpHandler,
-  jsonAnswer,
+  jsonResponse,
   physicalMs,
-  textAnswer,
+  textResponse,
   toEscapedText,
   type WaitForEdge,
 } from '@stratakv/core'
@@ -17,15 +17,15 @@ import type { StoredLockList, StoredLocks } from './stored-locks.ts'
 export function locksHttp(clock: Clock, manager: LockManager, storedLocks: StoredLocks): HttpHandler {
   return ({ method, path }) => {
     if (path !== '/locks') return undefined
-    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'method not allowed: use GET\n')
-    return storedLocks.list().then((stored) => jsonAnswer(200, reportOf(clock, manager, stored)))
+    if (method !== 'GET' && method !== 'HEAD') return textResponse(405, 'method not allowed: use GET\n')
+    return storedLocks.list().then((stored) => jsonResponse(200, reportOf(clock, manager, stored)))
   }
 }
 
 function reportOf(
   clock: Clock,
   { table, waits, recentDeadlocks }: LockManager,
-  { locks: onDisk, foundCount, isWhole }: StoredLockList,
+  { locks: onDisk, foundCount, isComplete }: StoredLockList,
 ): LocksReport {
   const now = clock.unixMs()
   const inMemory = table
@@ -34,10 +34,10 @@ function reportOf(
   return {
     locks: oldestLocks([...inMemory, ...onDisk]).map((found) => lockReport(found, now)),
     lock_count: inMemory.length + foundCount,
-    is_whole: isWhole,
-    waits: waits.running.map(({ edge, begunAt }) => ({
+    is_complete: isComplete,
+    waits: waits.running.map(({ edge, startedAt }) => ({
       ...waitReport(edge),
-      waited_ms: Math.round(clock.now() - begunAt),
+      waited_ms: Math.round(clock.now() - startedAt),
     })),
     deadlocks: recentDeadlocks.map(({ unixMs, deadlock }) => ({
       time: new Date(unixMs).toISOString(),

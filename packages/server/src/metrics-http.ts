@@ -1,6 +1,6 @@
-import { type Clock, type HttpAnswer, type HttpHandler, textAnswer } from '@stratakv/core'
+import { type Clock, type HttpHandler, type HttpResponse, textResponse } from '@stratakv/core'
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-scheduler'
-import { clusterFigures } from '@stratakv/pd-scheduler/edge'
+import { updateClusterMetrics } from '@stratakv/pd-scheduler/service'
 import { type PrometheusTelemetry, prometheusTelemetry } from './prometheus-telemetry.ts'
 
 /** Prometheus 3 rejects metrics without this content type. TiKV 6.1 does not send it. */
@@ -18,15 +18,15 @@ export interface MetricsHttpDeps {
  * recomputed for each request, so a former leader does not export stale values.
  */
 export function metricsHttp({ clock, telemetry, placementDriver }: MetricsHttpDeps): HttpHandler {
-  const answer = async (): Promise<HttpAnswer> => {
+  const render = async (): Promise<HttpResponse> => {
     const pd = placementDriver()
     const cluster = prometheusTelemetry({ clock }, { processMetrics: false })
-    if (pd?.bootstrapped) await clusterFigures(pd, cluster)
+    if (pd?.bootstrapped) await updateClusterMetrics(pd, cluster)
     const texts = [await telemetry.exposition(), await cluster.exposition()]
     return { status: 200, contentType: expositionType, body: texts.filter((text) => text.trim() !== '').join('\n') }
   }
   return ({ method, path }) => {
     if (path !== '/metrics') return undefined
-    return method === 'GET' || method === 'HEAD' ? answer() : textAnswer(405, 'method not allowed: use GET')
+    return method === 'GET' || method === 'HEAD' ? render() : textResponse(405, 'method not allowed: use GET')
   }
 }

@@ -34,7 +34,9 @@ type NativeBackend = Exclude<IoBackend, 'auto' | 'node'>
  * Loads the optional package `@stratakv/file-io-native`. Resolves to its file system, or to the reason that it is
  * unavailable.
  */
-export type NativeDiskFinder = (backend: NativeBackend) => Promise<FoundNativeDisk | { readonly absence: string }>
+export type NativeDiskFinder = (
+  backend: NativeBackend,
+) => Promise<FoundNativeDisk | { readonly unavailableReason: string }>
 
 export interface FoundNativeDisk {
   readonly fs: FileSystem & { close(): Promise<void> }
@@ -57,8 +59,8 @@ export async function openNodeDisk(
   if (backend === 'node') return nodeDisk(logger, 'it is configured')
   const found = await findNativeDisk(backend === 'auto' ? 'native' : backend)
   if ('unavailableReason' in found) {
-    if (backend !== 'auto') throw new IoBackendUnavailableError(backend, found.absence)
-    return nodeDisk(logger, found.absence)
+    if (backend !== 'auto') throw new IoBackendUnavailableError(backend, found.unavailableReason)
+    return nodeDisk(logger, found.unavailableReason)
   }
   const { fs, fallback } = found
   const announce = (): void => {
@@ -83,13 +85,13 @@ const findInstalled: NativeDiskFinder = async (backend) => {
     native = await import('@stratakv/file-io-native')
   } catch (error) {
     if (!(error instanceof Error && 'code' in error && error.code === 'ERR_MODULE_NOT_FOUND')) throw error
-    return { absence: '@stratakv/file-io-native is not installed' }
+    return { unavailableReason: '@stratakv/file-io-native is not installed' }
   }
   try {
     const fs = native.openNativeFileSystem({ backend })
     return { fs, backend: fs.backend, fallback: fs.fallback }
   } catch (error) {
-    if (error instanceof native.NativeUnavailableError) return { absence: error.reason }
+    if (error instanceof native.NativeUnavailableError) return { unavailableReason: error.reason }
     throw error
   }
 }

@@ -31,7 +31,7 @@ export interface NodeIdentity {
 }
 
 /** The directory for Raft snapshots received from other stores. */
-export interface SnapshotPlace {
+export interface SnapshotLocation {
   readonly fileSystem: FileSystem
   /** Used by this node alone. The node creates it; its parent must exist. */
   readonly directory: string
@@ -60,7 +60,7 @@ export interface NodeParts {
    */
   readonly rpc?: Rpc
   /** Default: an in-memory file system. */
-  readonly snapshots?: SnapshotPlace
+  readonly snapshots?: SnapshotLocation
   /** The caller closes it. */
   readonly placementDriver: PlacementDriver
   /** Cluster records in PD. If omitted, online migration from API V1 to API V2 is unavailable. */
@@ -71,7 +71,7 @@ export interface NodeParts {
    * Schedules the store's next poll round asynchronously. Default: in a microtask. A server can defer it to the end of
    * the event-loop iteration, so that more requests are batched into one round.
    */
-  readonly schedule?: (turn: () => void) => void
+  readonly schedule?: (poll: () => void) => void
   /** Default: the system RNG. */
   readonly random?: Random
   /** @internal Created by StorageNode. If omitted, no faults are injected. */
@@ -119,7 +119,7 @@ export const validNodeParts = is.object<NodeParts>({
   transport: is.optional(is.function),
   rpc: is.optional(is.rpc),
   snapshots: is.optional(
-    is.object<SnapshotPlace>({
+    is.object<SnapshotLocation>({
       fileSystem: is.implementing('FileSystem', 'open', 'list'),
       directory: is.nonEmptyString,
     }),
@@ -133,7 +133,7 @@ export const validNodeParts = is.object<NodeParts>({
   logger: is.optional(validLogger),
   apiVersion: is.optional(is.implementing('ApiVersion', 'checkKeys', 'encodeRawKey')),
   admission: is.optional(is.implementing('WriteAdmission', 'admit', 'charge', 'refund')),
-  memoryLocks: is.optional(is.implementing('MemoryLockTable', 'ofRegion', 'forgetRange')),
+  memoryLocks: is.optional(is.implementing('MemoryLockTable', 'forRegion', 'removeRange')),
   lockWaits: is.optional(is.implementing('LockWaits', 'wait', 'release')),
   checksum: is.optional(is.implementing('Checksum', 'crc32', 'crc32c', 'crc64')),
   diskSpace: is.optional(is.function),

@@ -8,19 +8,19 @@ import {
 } from '@stratakv/pd-scheduler'
 import type { Config } from './config/keys.ts'
 import type { DataDirectory } from './data-directory/data-directory.ts'
-import type { Logger } from './log/logger.ts'
+import { type Logger, withComponent } from './log/logger.ts'
 import { isSecured } from './node-security.ts'
 import { awaitPlacementDriver, PdConnection } from './pd-connection.ts'
 import { type OpenPdMember, openPdMember } from './pd-member.ts'
-import { logPlacementSettings } from './placement-settings-news.ts'
+import { logPlacementSettings } from './placement-settings-log.ts'
 import type { PprofHttpDeps } from './pprof/pprof-http.ts'
 import type { PrometheusTelemetry } from './prometheus-telemetry.ts'
 import { placementConfigOf } from './raft-options.ts'
-import { ReplicationReporter } from './replication-news.ts'
+import { ReplicationReporter } from './replication-log.ts'
 
 /** The PD that a node uses, embedded or external. */
 export interface NodePlacementDriver {
-  readonly face: PlacementDriver
+  readonly api: PlacementDriver
   readonly records: ClusterRecords
   /** `undefined` if PD is external or has several members. */
   readonly embedded: EmbeddedPlacementDriver | undefined
@@ -70,7 +70,7 @@ export async function openNodePd(
     const connection = new PdConnection({ rpc, ...deps }, { endpoints, clusterId })
     const { client } = connection
     return {
-      face: client,
+      api: client,
       records: client.records,
       embedded: undefined,
       duringStartup: (phase, isCancelled) =>
@@ -79,10 +79,10 @@ export async function openNodePd(
     }
   }
   if (config['pd.endpoints'].length > 0) return connect(config['pd.endpoints'], directory?.clusterId)
-  const place = directory?.placementDriverPath ?? '/pd'
+  const pdDirectory = directory?.placementDriverPath ?? '/pd'
   const join = config['embedded-pd.join']
   if (join.length > 0) {
-    const member = await openPdMember({ rpc, profiler, ...deps }, place, config)
+    const member = await openPdMember({ rpc, profiler, ...deps }, pdDirectory, config)
     try {
       // The store always reaches the PD leader through the PD client, even if the leader is in this process.
       const remote = await connect(join, await member.joined(signal))
@@ -92,9 +92,9 @@ export async function openNodePd(
       throw error
     }
   }
-  const { placementDriver, close } = await openEmbeddedPd(deps, place, config)
+  const { placementDriver, close } = await openEmbeddedPd(deps, pdDirectory, config)
   return {
-    face: placementDriver,
+    api: placementDriver,
     records: etcdRecords(placementDriver.etcd),
     embedded: placementDriver,
     duringStartup: (phase) => phase(),
@@ -124,14 +124,14 @@ export async function openEmbeddedPd(
   const address = config['embedded-pd.advertise-addr'] || config['embedded-pd.addr']
   const clientUrls = [`${isSecured(config) ? 'https' : 'http'}://${address}`]
   const placement = placementConfigOf(config)
-  const keyHeat = { columnMs: config['embedded-pd.key-heat-interval'] }
-  const placementDriver = await openPlacementDriver(deps, { directory, clientUrls, placement, keyHeat }).catch(
+  const keyVisualizer = { columnMs: config['embedded-pd.key-visualizer-interval'] }
+  const placementDriver = await openPlacementDriver(deps, { directory, clientUrls, placement, keyVisualizer }).catch(
     (error) => {
       throw error instanceof GroupDirectoryError ? new JoinMissingError(directory, { cause: error }) : error
     },
   )
-  logPlacementSettings(placementDriver, logger)
-  const reporter = new ReplicationReporter({ placementDriver, clock: deps.clock, logger })
+  logPlacementSettings(placementDriver, withComponent(logger, 'pd'))
+  const reporter = new ReplicationReporter({ placementDriver, clock: deps.clock, logger: withComponent(logger, 'pd') })
   return {
     placementDriver,
     async close() {

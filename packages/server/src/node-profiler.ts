@@ -49,10 +49,10 @@ export function openNodeProfiler(deps: NodeProfilerDeps, directory: string | und
   let starting: Promise<AdjustableProfiler> | undefined
   let isClosed = false
   /** The profiler's current options, as JSON. */
-  let known = ''
+  let appliedOptions = ''
   const get = async () => {
     if (isClosed) throw new ClosedError('profiler')
-    known = JSON.stringify(options())
+    appliedOptions = JSON.stringify(options())
     starting ??= start(deps, options(), directory)
     return starting
   }
@@ -61,11 +61,11 @@ export function openNodeProfiler(deps: NodeProfilerDeps, directory: string | und
     get().catch((error) => logger.warn('failed to start the profiler', { error: String(error) }))
   }
   const timer = clock.after(startDelayMs, begin)
-  config.follow(() => {
+  config.onChange(() => {
     // Skip changes of unrelated keys, because reconfiguring ends the current profile.
-    if (isClosed || JSON.stringify(options()) === known) return
+    if (isClosed || JSON.stringify(options()) === appliedOptions) return
     if (starting === undefined) return begin()
-    known = JSON.stringify(options())
+    appliedOptions = JSON.stringify(options())
     starting.then((profiler) => profiler.adjust(options())).catch(() => {})
   })
   return {
@@ -90,8 +90,8 @@ export function openPdProfiler(
   directory: string | undefined,
   config: Config,
 ): NodeProfiler {
-  const place = directory === undefined ? undefined : `${directory}/profiles`
-  return openNodeProfiler({ ...deps, config: new LiveConfig(config), describe: () => undefined }, place)
+  const profilesDirectory = directory === undefined ? undefined : `${directory}/profiles`
+  return openNodeProfiler({ ...deps, config: new LiveConfig(config), describe: () => undefined }, profilesDirectory)
 }
 
 async function start(
@@ -102,7 +102,7 @@ async function start(
   // Imported lazily to speed up startup.
   const { startProfiler } = await import('@stratakv/profiler')
   const locate = await findBundledSources(import.meta.filename)
-  const onTrouble = (reason: string | undefined) => {
+  const onStoreFailure = (reason: string | undefined) => {
     if (reason === undefined) logger.info('resumed storing profiles')
     else logger.warn('cannot store profiles', { reason })
   }
@@ -113,7 +113,7 @@ async function start(
       random,
       telemetry,
       describe,
-      onTrouble,
+      onErrorChange: onStoreFailure,
       ...(locate && { locate }),
     },
     {

@@ -16,7 +16,7 @@ export function isSecured(config: Config): boolean {
  * @throws ConfigValueError naming the key that is missing, SecurityFilesError
  */
 export async function openNodeSecurity(config: Config, logger: Logger): Promise<ServerSecurity | undefined> {
-  if (!isSecured(config)) warnOfOpenPorts(config, logger)
+  if (!isSecured(config)) warnAboutOpenPorts(config, logger)
   return openServerSecurity(config, logger)
 }
 
@@ -30,9 +30,9 @@ export async function openServerSecurity(config: Config, logger: Logger): Promis
   const caPath = config['security.ca-path']
   return ServerSecurity.open(
     {
-      onUnusableFiles: (error) =>
+      onReloadError: (error) =>
         logger.error('failed to reload the TLS files; keeping the old ones', { error: error.message }),
-      onRefused: (peer, reason) => logger.warn('rejected a TLS connection', { peer, reason }),
+      onRejected: (peer, reason) => logger.warn('rejected a TLS connection', { peer, reason }),
     },
     {
       certPath: config['security.cert-path'],
@@ -43,16 +43,19 @@ export async function openServerSecurity(config: Config, logger: Logger): Promis
   )
 }
 
-function warnOfOpenPorts(config: Config, logger: Logger): void {
+function warnAboutOpenPorts(config: Config, logger: Logger): void {
   for (const key of ['server.addr', 'embedded-pd.addr', 'server.status-addr'] as const) {
     const address = config[key]
     if (address === '' || isLoopback(address)) continue
     // This port requires a token instead.
     if (key === 'server.status-addr' && config['dashboard.access'] !== 'open') continue
-    logger.warn('this address allows unauthenticated read and write access: set security.* to require client certificates', {
-      key,
-      address,
-    })
+    logger.warn(
+      'this address allows unauthenticated read and write access: set security.* to require client certificates',
+      {
+        key,
+        address,
+      },
+    )
   }
 }
 

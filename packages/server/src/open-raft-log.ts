@@ -31,14 +31,14 @@ const levelCacheBytes = 8 * 1024 * 1024
  * @throws errors from opening or copying the logs
  */
 export async function openRaftLog(deps: RaftLogDeps, directory: DataDirectory, config: Config): Promise<RaftLogEngine> {
-  const wanted = raftLogDirectory(config)
-  const other = wanted === raftEngineDirectory ? levelLogDirectory : raftEngineDirectory
-  if (directory.parts.includes(other)) await exchange(deps, directory, config, other, wanted)
-  else if (directory.parts.includes(wanted)) await removeOwnDirectory(deps, directory, other)
-  return openDirectory(deps, directory, config, wanted)
+  const configured = raftLogDirectory(config)
+  const other = configured === raftEngineDirectory ? levelLogDirectory : raftEngineDirectory
+  if (directory.parts.includes(other)) await migrateLog(deps, directory, config, other, configured)
+  else if (directory.parts.includes(configured)) await removeOwnDirectory(deps, directory, other)
+  return openDirectory(deps, directory, config, configured)
 }
 
-async function exchange(
+async function migrateLog(
   deps: RaftLogDeps,
   directory: DataDirectory,
   config: Config,
@@ -61,17 +61,17 @@ async function exchange(
   await removeOwnDirectory(deps, directory, from)
 }
 
-function pathOf(directory: DataDirectory, folder: RaftLogDirectory): string {
-  return folder === raftEngineDirectory ? directory.raftEnginePath : directory.levelLogPath
+function pathOf(directory: DataDirectory, kind: RaftLogDirectory): string {
+  return kind === raftEngineDirectory ? directory.raftEnginePath : directory.levelLogPath
 }
 
 function openDirectory(
   deps: RaftLogDeps,
   directory: DataDirectory,
   config: Config,
-  folder: RaftLogDirectory,
+  kind: RaftLogDirectory,
 ): Promise<RaftLogEngine> {
-  return openRaftLogAt(deps, pathOf(directory, folder), config, folder)
+  return openRaftLogAt(deps, pathOf(directory, kind), config, kind)
 }
 
 /** @param directory identifies the kind of log at `path` */
@@ -102,11 +102,11 @@ export async function openRaftLogAt(
 async function removeOwnDirectory(
   { fs, logger }: RaftLogDeps,
   directory: DataDirectory,
-  folder: RaftLogDirectory,
+  kind: RaftLogDirectory,
 ): Promise<void> {
-  const path = pathOf(directory, folder)
+  const path = pathOf(directory, kind)
   if ((await fs.stat(path)) === undefined) return
-  if (path !== `${directory.path}/${folder}`) {
+  if (path !== `${directory.path}/${kind}`) {
     logger.warn('found an unused Raft log directory, which can be deleted', { path })
     return
   }

@@ -1,9 +1,9 @@
 import { type Clock, type ClusterId, checkArgument, is, type Random, type Rpc } from '@stratakv/core'
 import { PdClient, type PdClientOptions, PdUnavailableError, validEndpoints } from '@stratakv/grpc/pd-client'
-import { type Logger, validLogger } from './log/logger.ts'
+import { type Logger, validLogger, withComponent } from './log/logger.ts'
 
 /** If PD has not responded after this time, a warning is logged. */
-const maxSilenceMs = 2000
+const warnAfterMs = 2000
 
 export interface AwaitPlacementDriverDeps {
   readonly rpc: Rpc
@@ -30,8 +30,8 @@ export async function awaitPlacementDriver(
   checkArgument('endpoints', endpoints, validEndpoints)
   checkArgument('signal', signal, is.optional(is.abortSignal))
   checkArgument('expectedId', expectedId, is.optional(is.uint64))
-  const { client } = new PdConnection(deps, { endpoints, clusterId: expectedId, budgetMs: maxSilenceMs })
-  const { logger } = deps
+  const { client } = new PdConnection(deps, { endpoints, clusterId: expectedId, budgetMs: warnAfterMs })
+  const logger = withComponent(deps.logger, 'pd-client')
   let isWaiting = false
   try {
     for (;;) {
@@ -59,7 +59,8 @@ export class PdConnection {
 
   constructor(deps: AwaitPlacementDriverDeps, options: PdClientOptions) {
     checkArgument('deps', deps, is.having({ logger: validLogger }))
-    const { rpc, clock, random, logger } = deps
+    const { rpc, clock, random } = deps
+    const logger = withComponent(deps.logger, 'pd-client')
     this.client = new PdClient(
       {
         rpc,

@@ -17,14 +17,14 @@ import { MemberRemovedError, PlacementDriverMember } from '@stratakv/pd-schedule
 import { ClusterToken } from './access/cluster-token.ts'
 import { dashboardUrl } from './access/port-access.ts'
 import type { Config } from './config/keys.ts'
-import { reportingUnexpected, servingLimits } from './listen.ts'
-import type { Logger } from './log/logger.ts'
+import { servingLimits, unexpectedErrorLogger } from './listen.ts'
+import { type Logger, withComponent } from './log/logger.ts'
 import { machineMemoryBytes } from './machine-memory.ts'
-import { memoryShares } from './memory-shares.ts'
+import { memoryBudgets } from './memory-budgets.ts'
 import { isSecured, openServerSecurity } from './node-security.ts'
 import { PdConnection } from './pd-connection.ts'
-import { openMemberEdge } from './pd-edge.ts'
-import { PdMemberNews } from './pd-member-news.ts'
+import { openMemberListener } from './pd-listener.ts'
+import { PdMemberLog } from './pd-member-log.ts'
 import type { PprofHttpDeps } from './pprof/pprof-http.ts'
 import type { PrometheusTelemetry } from './prometheus-telemetry.ts'
 import { placementConfigOf } from './raft-options.ts'
@@ -63,7 +63,7 @@ export interface OpenPdMember {
    */
   dashboardUrl(signal?: AbortSignal): Promise<string>
   /** Transfers PD leadership if this member is the leader, which avoids an election after `close`. Never rejects. */
-  handOver(): Promise<void>
+  transferLeadership(): Promise<void>
   close(): Promise<void>
 }
 
@@ -93,12 +93,12 @@ export async function openPdMember(deps: PdMemberDeps, directory: string, config
         clientUrls: [`${scheme}://${config['embedded-pd.advertise-addr']}`],
         join: config['embedded-pd.join'],
         placement: placementConfigOf(config),
-        keyHeat: { columnMs: config['embedded-pd.key-heat-interval'] },
+        keyVisualizer: { columnMs: config['embedded-pd.key-visualizer-interval'] },
       },
     )
     steps.push(() => member.close())
-    const news = new PdMemberNews({ member, clock, logger })
-    steps.push(async () => news.close())
+    const memberLog = new PdMemberLog({ member, clock, logger: withComponent(logger, 'pd') })
+    steps.push(async () => memberLog.close())
     // Any member can receive dashboard requests, but only the leader has the records.
     const connection = new PdConnection(deps, { endpoints: config['embedded-pd.join'], clusterId: member.clusterId })
     const { client } = connection
@@ -108,7 +108,7 @@ export async function openPdMember(deps: PdMemberDeps, directory: string, config
       { records: client.records, clock, random: systemRandom() },
       config['dashboard.token'],
     )
-    const edge = await openMemberEdge(
+    const listener = await openMemberListener(
       {
         member,
         clock,
@@ -117,13 +117,13 @@ export async function openPdMember(deps: PdMemberDeps, directory: string, config
         rpc,
         security: await openServerSecurity(config, logger),
         token,
-        onUnexpectedError: reportingUnexpected(logger),
+        onUnexpectedError: unexpectedErrorLogger(logger),
         logger,
       },
       config,
-      servingLimits(config, new ByteQuota(memoryShares(config, machineMemoryBytes()).maxAnswersBytes)),
+      servingLimits(config, new ByteQuota(memoryBudgets(config, machineMemoryBytes()).maxResponseBytes)),
     )
-    steps.push(() => edge.close())
+    steps.push(() => listener.close())
     const diskFailed = new Promise<Error>((resolve) => {
       void member.failed.then((error) => {
         if (error instanceof MemberRemovedError) logger.warn(error.message)
@@ -131,14 +131,14 @@ export async function openPdMember(deps: PdMemberDeps, directory: string, config
       })
     })
     return {
-      ...{ member, address: edge.address, diskFailed, close },
+      ...{ member, address: listener.address, diskFailed, close },
       dashboardUrl: (signal) =>
         connection.duringStartup(
-          () => dashboardUrl(token, config, 'pd', edge.address),
+          () => dashboardUrl(token, config, 'pd', listener.address),
           () => signal?.aborted === true,
         ),
       joined: (signal) => joined(member, signal),
-      handOver: () => handOver(member, logger),
+      transferLeadership: () => transferLeadership(member, withComponent(logger, 'pd')),
     }
   } catch (error) {
     await close().catch(() => {})
@@ -155,13 +155,13 @@ async function joined(member: PlacementDriverMember, signal: AbortSignal | undef
     }
     void member.failed.then(reject)
   })
-  const unfollow = member.follow(check)
+  const unsubscribe = member.subscribe(check)
   signal?.addEventListener('abort', check)
   check()
   try {
     return await outcome
   } finally {
-    unfollow()
+    unsubscribe()
     signal?.removeEventListener('abort', check)
   }
 }
@@ -181,7 +181,7 @@ async function openLog(
   )
 }
 
-async function handOver(member: PlacementDriverMember, logger: Logger): Promise<void> {
+async function transferLeadership(member: PlacementDriverMember, logger: Logger): Promise<void> {
   if (member.current === undefined) return
   try {
     await member.resign()

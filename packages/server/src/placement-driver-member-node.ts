@@ -45,7 +45,7 @@ export class PlacementDriverMemberNode implements AsyncDisposable {
   /**
    * Opens the metadata and the port, and does not wait for the other members.
    *
-   * @throws ConfigValueError, JoinPlaceError, AddressTakenError, ListenError, SecurityFilesError, FileLockedError, MetadataCorruptionError,
+   * @throws ConfigValueError, JoinAddressError, AddressTakenError, ListenError, SecurityFilesError, FileLockedError, MetadataCorruptionError,
    * FileIoError
    */
   static async open(options: PlacementDriverNodeOptions, ...surplus: []): Promise<PlacementDriverMemberNode> {
@@ -69,7 +69,7 @@ export class PlacementDriverMemberNode implements AsyncDisposable {
       const profiler = options.profiling ? openPdProfiler(deps, isMemory ? undefined : directory, config) : undefined
       if (profiler !== undefined) steps.push(() => profiler.close())
       const opened = await openPdMember({ ...deps, profiler: () => profiler }, directory, config)
-      steps.push(opened.close, opened.handOver)
+      steps.push(opened.close, opened.transferLeadership)
       const awaitLeader = async (signal?: AbortSignal) => {
         const clusterId = await opened.joined(signal)
         return awaitPlacementDriver(deps, config['embedded-pd.join'], signal, clusterId)

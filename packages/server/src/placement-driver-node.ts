@@ -5,15 +5,15 @@ import { ClusterToken } from './access/cluster-token.ts'
 import { dashboardUrl } from './access/port-access.ts'
 import { completeConfig } from './config/config.ts'
 import type { Config } from './config/keys.ts'
-import { reportingUnexpected, servingLimits } from './listen.ts'
-import { type Logger, silentLogger, validLogger } from './log/logger.ts'
+import { servingLimits, unexpectedErrorLogger } from './listen.ts'
+import { type Logger, silentLogger, validLogger, withComponent } from './log/logger.ts'
 import { machineMemoryBytes } from './machine-memory.ts'
-import { memoryShares } from './memory-shares.ts'
+import { memoryBudgets } from './memory-budgets.ts'
 import { openNodeDisk } from './node-disk.ts'
 import { openEmbeddedPd } from './node-pd.ts'
 import { type NodeProfiler, openPdProfiler } from './node-profiler.ts'
 import { openNodeSecurity } from './node-security.ts'
-import { type OpenEdge, openPdEdge } from './pd-edge.ts'
+import { type OpenListener, openPdListener } from './pd-listener.ts'
 import { type PrometheusTelemetry, prometheusTelemetry } from './prometheus-telemetry.ts'
 import { type ShutdownStep, shutDown } from './shutdown.ts'
 
@@ -51,7 +51,7 @@ export class PlacementDriverNode implements AsyncDisposable {
   readonly #logger: Logger
   readonly #steps: ShutdownStep[]
   readonly #token: ClusterToken
-  #edge: OpenEdge | undefined
+  #listener: OpenListener | undefined
   #closing: Promise<void> | undefined
 
   private constructor(
@@ -100,7 +100,11 @@ export class PlacementDriverNode implements AsyncDisposable {
       )
       steps.push(close)
       const profiler = options.profiling
-        ? openPdProfiler({ fs, clock, random, telemetry, logger }, isMemory ? undefined : directory, config)
+        ? openPdProfiler(
+            { fs, clock, random, telemetry, logger: withComponent(logger, 'profiler') },
+            isMemory ? undefined : directory,
+            config,
+          )
         : undefined
       if (profiler !== undefined) steps.push(() => profiler.close())
       return new PlacementDriverNode(placementDriver, { config, telemetry, profiler, logger }, steps)
@@ -113,10 +117,10 @@ export class PlacementDriverNode implements AsyncDisposable {
   /** Listens at `embedded-pd.addr` and returns the address as `host:port`. @throws AddressTakenError, ListenError, SecurityFilesError */
   async serve(...surplus: []): Promise<string> {
     checkNoSurplus(0, surplus)
-    if (this.#closing !== undefined) throw new ClosedError('placement driver')
-    if (this.#edge !== undefined) return this.#edge.address
+    if (this.#closing !== undefined) throw new ClosedError('PD')
+    if (this.#listener !== undefined) return this.#listener.address
     const security = await openNodeSecurity(this.#config, this.#logger)
-    const edge = await openPdEdge(
+    const listener = await openPdListener(
       {
         placementDriver: this.placementDriver,
         clock: systemClock(),
@@ -124,15 +128,15 @@ export class PlacementDriverNode implements AsyncDisposable {
         profiler: () => this.#profiler,
         security,
         token: this.#token,
-        onUnexpectedError: reportingUnexpected(this.#logger),
+        onUnexpectedError: unexpectedErrorLogger(this.#logger),
         logger: this.#logger,
       },
       this.#config,
-      servingLimits(this.#config, new ByteQuota(memoryShares(this.#config, machineMemoryBytes()).maxAnswersBytes)),
+      servingLimits(this.#config, new ByteQuota(memoryBudgets(this.#config, machineMemoryBytes()).maxResponseBytes)),
     )
-    this.#edge = edge
-    this.#steps.push(() => edge.close())
-    return edge.address
+    this.#listener = listener
+    this.#steps.push(() => listener.close())
+    return listener.address
   }
 
   /**

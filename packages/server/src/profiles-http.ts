@@ -1,4 +1,4 @@
-import { concatBytes, type HttpAnswer, type HttpHandler, jsonAnswer, textAnswer } from '@stratakv/core'
+import { concatBytes, type HttpHandler, type HttpResponse, jsonResponse, textResponse } from '@stratakv/core'
 import type { MergedQuery, ProfileEntry, ProfileKind, Profiles } from '@stratakv/profiler'
 
 /** The body of `GET /profiles`, the newest profile first. */
@@ -23,29 +23,32 @@ const kinds: readonly ProfileKind[] = ['cpu', 'heap', 'activity']
  */
 export function profilesHttp(open: (() => Promise<Profiles>) | undefined): HttpHandler {
   return ({ method, path, query }) => {
-    const answer = Object.hasOwn(answers, path) ? answers[path] : undefined
-    if (answer === undefined) return undefined
-    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'method not allowed: use GET\n')
+    const handler = Object.hasOwn(handlers, path) ? handlers[path] : undefined
+    if (handler === undefined) return undefined
+    if (method !== 'GET' && method !== 'HEAD') return textResponse(405, 'method not allowed: use GET\n')
     if (open === undefined) {
-      return textAnswer(501, 'this store keeps no profiles: it is embedded in an application, which may have its own profiler\n')
+      return textResponse(
+        501,
+        'this store keeps no profiles: it is embedded in an application, which may have its own profiler\n',
+      )
     }
-    const wrong = wrongParameter(query)
-    if (wrong !== undefined) return textAnswer(400, `${wrong}\n`)
-    return answer(open, query)
+    const problem = validateParameters(query)
+    if (problem !== undefined) return textResponse(400, `${problem}\n`)
+    return handler(open, query)
   }
 }
 
-const answers: Readonly<
-  Record<string, (open: () => Promise<Profiles>, query: URLSearchParams) => Promise<HttpAnswer>>
+const handlers: Readonly<
+  Record<string, (open: () => Promise<Profiles>, query: URLSearchParams) => Promise<HttpResponse>>
 > = {
-  '/profiles': answerList,
-  '/profiles/merged': answerMerged,
-  '/profiles/files': answerFiles,
-  '/profiles/data': answerData,
+  '/profiles': handleList,
+  '/profiles/merged': handleMerged,
+  '/profiles/files': handleFiles,
+  '/profiles/data': handleData,
 }
 
 /** Returns an error message for the first malformed parameter. */
-function wrongParameter(query: URLSearchParams): string | undefined {
+function validateParameters(query: URLSearchParams): string | undefined {
   for (const name of ['from', 'to', 'at', 'duration']) {
     const text = query.get(name) ?? '0'
     if (!/^\d{1,15}$/.test(text)) return `${name} must be a number of milliseconds, got ${text}`
@@ -54,7 +57,7 @@ function wrongParameter(query: URLSearchParams): string | undefined {
   return kinds.some((known) => known === kind) ? undefined : `kind must be one of ${kinds.join(', ')}, got ${kind}`
 }
 
-async function answerList(open: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpAnswer> {
+async function handleList(open: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpResponse> {
   const [from, to, kind, thread] = ['from', 'to', 'kind', 'thread'].map((name) => query.get(name))
   const report: ProfilesReport = {
     profiles: (await open()).list({
@@ -64,35 +67,35 @@ async function answerList(open: () => Promise<Profiles>, query: URLSearchParams)
       ...(thread && { thread }),
     }),
   }
-  return jsonAnswer(200, report)
+  return jsonResponse(200, report)
 }
 
-async function answerData(open: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpAnswer> {
+async function handleData(open: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpResponse> {
   const [kind, thread, at, duration] = ['kind', 'thread', 'at', 'duration'].map((name) => query.get(name))
   if (!kind || !thread || !at || !duration) {
-    return textAnswer(400, 'kind, thread, at and duration are required; GET /profiles lists their values\n')
+    return textResponse(400, 'kind, thread, at and duration are required; GET /profiles lists their values\n')
   }
   const entry = { kind: kind as ProfileKind, thread, unixMs: Number(at), durationMs: Number(duration) }
   const data = await (await open()).read(entry)
-  if (data === undefined) return textAnswer(404, 'profile not found; it may have expired\n')
+  if (data === undefined) return textResponse(404, 'profile not found; it may have expired\n')
   if (kind === 'activity') return { status: 200, contentType: 'text/plain; charset=utf-8', body: data }
-  return fileAnswer(data, `${kind}-${at}.pb.gz`)
+  return fileResponse(data, `${kind}-${at}.pb.gz`)
 }
 
-async function answerMerged(open: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpAnswer> {
-  const asked = mergeableIn(query)
-  if (typeof asked === 'string') return textAnswer(400, `${asked}\n`)
-  const data = await (await open()).merged(asked)
+async function handleMerged(open: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpResponse> {
+  const mergedQuery = parseMergedQuery(query)
+  if (typeof mergedQuery === 'string') return textResponse(400, `${mergedQuery}\n`)
+  const data = await (await open()).merged(mergedQuery)
   return data === undefined
-    ? textAnswer(404, 'no profiles in this time range\n')
-    : fileAnswer(data, `${asked.kind}-${asked.from}-${asked.to}.pb.gz`)
+    ? textResponse(404, 'no profiles in this time range\n')
+    : fileResponse(data, `${mergedQuery.kind}-${mergedQuery.from}-${mergedQuery.to}.pb.gz`)
 }
 
-async function answerFiles(open: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpAnswer> {
-  const asked = mergeableIn(query)
-  if (typeof asked === 'string') return textAnswer(400, `${asked}\n`)
+async function handleFiles(open: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpResponse> {
+  const mergedQuery = parseMergedQuery(query)
+  if (typeof mergedQuery === 'string') return textResponse(400, `${mergedQuery}\n`)
   const profiles = await open()
-  const files = await Promise.all(profiles.covering(asked).map((entry) => profiles.read(entry)))
+  const files = await Promise.all(profiles.covering(mergedQuery).map((entry) => profiles.read(entry)))
   const parts = files.filter((file) => file !== undefined).flatMap((file) => [lengthOf(file), file])
   return { status: 200, contentType: 'application/octet-stream', body: concatBytes(...parts) }
 }
@@ -104,14 +107,14 @@ function lengthOf({ length }: Uint8Array): Uint8Array {
 }
 
 /** Parses the parameters of a time range query, or returns an error message. */
-function mergeableIn(query: URLSearchParams): MergedQuery | string {
+function parseMergedQuery(query: URLSearchParams): MergedQuery | string {
   const [kind = 'cpu', thread, from, to] = ['kind', 'thread', 'from', 'to'].map((name) => query.get(name) ?? undefined)
   if (from === undefined || to === undefined) return 'from and to are required, in Unix milliseconds'
   if (kind !== 'cpu' && kind !== 'heap') return `only cpu and heap can be merged, not ${kind}`
   return { from: Number(from), to: Number(to), kind, ...(thread && { thread }) }
 }
 
-function fileAnswer(body: Uint8Array, name: string): HttpAnswer {
+function fileResponse(body: Uint8Array, name: string): HttpResponse {
   const headers = { 'content-disposition': `attachment; filename="${name}"` }
   return { status: 200, contentType: 'application/octet-stream', body, headers }
 }

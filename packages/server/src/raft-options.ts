@@ -1,7 +1,7 @@
 import { checkArgument, is, MiB, type StoreId } from '@stratakv/core'
 import { type PlacementConfig, placementOptions } from '@stratakv/pd-scheduler'
 import type { RaftEngineOptions } from '@stratakv/raft-engine'
-import { defaultRaftStoreOptions, type RaftStoreOptions, type RegionAgentOptions } from '@stratakv/raftstore'
+import { defaultRaftStoreOptions, type PdWorkerOptions, type RaftStoreOptions } from '@stratakv/raftstore'
 import { checkConfigArgument } from './config/config.ts'
 import { ConfigValueError } from './config/errors.ts'
 import { type Config, configKeys } from './config/keys.ts'
@@ -37,13 +37,13 @@ export function raftStoreOptions(
     maxMessageBytes: config['raftstore.raft-max-size-per-msg'],
     maxInflightCount: config['raftstore.raft-max-inflight-msgs'],
     hibernation: {
-      isOn: config['raftstore.hibernate-regions'],
+      isEnabled: config['raftstore.hibernate-regions'],
       staleCheckTicks: Math.ceil(config['raftstore.peer-stale-state-check-interval'] / baseTickMs),
     },
     storeIoPoolSize: config['raftstore.store-io-pool-size'],
-    consistencyCheckMs: config['raftstore.consistency-check-interval'],
-    logCompactSyncMs: config['raftstore.raft-log-compact-sync-interval'],
-    logPurgeMs: config['raftstore.raft-engine-purge-interval'],
+    consistencyCheckIntervalMs: config['raftstore.consistency-check-interval'],
+    logCompactSyncIntervalMs: config['raftstore.raft-log-compact-sync-interval'],
+    logPurgeIntervalMs: config['raftstore.raft-engine-purge-interval'],
     logGc: {
       intervalMs: config['raftstore.raft-log-gc-tick-interval'],
       threshold: config['raftstore.raft-log-gc-threshold'],
@@ -52,29 +52,29 @@ export function raftStoreOptions(
       maxReserveRounds: config['raftstore.raft-log-reserve-max-ticks'],
     },
     merge: {
-      checkMs: config['raftstore.merge-check-tick-interval'],
+      checkIntervalMs: config['raftstore.merge-check-tick-interval'],
       maxLogGap: config['raftstore.merge-max-log-gap'],
       maxEntryBytes: config['raftstore.raft-entry-max-size'],
     },
   }
 }
 
-/** The keys about heartbeats and splits as options of a RegionAgent. @throws ConfigValueError for keys that contradict each other */
-export function regionAgentOptions(config: Config): RegionAgentOptions {
-  for (const [part, whole] of [
+/** The keys about heartbeats and splits as options of a PdWorker. @throws ConfigValueError for keys that contradict each other */
+export function pdWorkerOptions(config: Config): PdWorkerOptions {
+  for (const [splitLimit, maxLimit] of [
     ['coprocessor.region-split-size', 'coprocessor.region-max-size'],
     ['coprocessor.region-split-keys', 'coprocessor.region-max-keys'],
   ] as const) {
-    if (config[part] > config[whole])
-      throw new ConfigValueError(part, config[part], `at most ${whole} (${config[whole]})`)
+    if (config[splitLimit] > config[maxLimit])
+      throw new ConfigValueError(splitLimit, config[splitLimit], `at most ${maxLimit} (${config[maxLimit]})`)
   }
   return {
-    heartbeatMs: config['raftstore.pd-heartbeat-tick-interval'],
-    peerDownMs: config['raftstore.max-peer-down-duration'],
-    splitCheckMs: config['raftstore.split-region-check-tick-interval'],
+    heartbeatIntervalMs: config['raftstore.pd-heartbeat-tick-interval'],
+    maxPeerDownMs: config['raftstore.max-peer-down-duration'],
+    splitCheckIntervalMs: config['raftstore.split-region-check-tick-interval'],
     splitCheckDiffBytes: config['raftstore.region-split-check-diff'],
     stalePeers: {
-      checkMs: config['raftstore.peer-stale-state-check-interval'],
+      checkIntervalMs: config['raftstore.peer-stale-state-check-interval'],
       maxLeaderMissingMs: config['raftstore.max-leader-missing-duration'],
     },
     split: {
@@ -120,6 +120,6 @@ export function raftEngineOptions(config: Config, directory: string, diskBytes: 
 export function placementConfigOf(config: Config): Partial<PlacementConfig> {
   const chosen = Object.entries(placementOptions)
     .map(([name, option]) => [name, config[option.key], configKeys[option.key].default] as const)
-    .filter(([, value, usual]) => JSON.stringify(value) !== JSON.stringify(usual))
+    .filter(([, value, defaultValue]) => JSON.stringify(value) !== JSON.stringify(defaultValue))
   return Object.fromEntries(chosen.map(([name, value]) => [name, value]))
 }

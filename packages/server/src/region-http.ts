@@ -1,4 +1,4 @@
-import { type HttpHandler, jsonAnswer, type Peer, textAnswer } from '@stratakv/core'
+import { type HttpHandler, jsonResponse, type Peer, textResponse } from '@stratakv/core'
 import type { MemberStatus, ReplicaStatus } from '@stratakv/raftstore'
 import type { ComposedNode } from './composed-node.ts'
 
@@ -10,10 +10,12 @@ export function regionHttp({ replicaStatus }: Pick<ComposedNode, 'replicaStatus'
   return ({ method, path }) => {
     const [, id] = /^\/region\/(\d+)$/.exec(path) ?? []
     if (id === undefined) return undefined
-    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'method not allowed: use GET\n')
-    if (!Number.isSafeInteger(Number(id))) return textAnswer(400, `invalid region id: ${id}\n`)
+    if (method !== 'GET' && method !== 'HEAD') return textResponse(405, 'method not allowed: use GET\n')
+    if (!Number.isSafeInteger(Number(id))) return textResponse(400, `invalid region id: ${id}\n`)
     const status = replicaStatus(Number(id))
-    return status === undefined ? textAnswer(404, `region(${id}) not found\n`) : jsonAnswer(200, regionReport(status))
+    return status === undefined
+      ? textResponse(404, `region(${id}) not found\n`)
+      : jsonResponse(200, regionReport(status))
   }
 }
 
@@ -38,11 +40,11 @@ const progressNames = {
 } as const satisfies Record<MemberStatus['state'], string>
 
 function regionReport(status: ReplicaStatus) {
-  const { region, peer, leader, role, hardState, progress, merging, members, isAsleep } = status
+  const { region, peer, leader, role, hardState, progress, merging, members, isHibernating } = status
   const { applied, truncated } = progress
   return {
     id: region.id,
-    group_state: isAsleep ? 'Idle' : leader === undefined ? 'Chaos' : 'Ordered',
+    group_state: isHibernating ? 'Idle' : leader === undefined ? 'Chaos' : 'Ordered',
     start_key: [...region.startKey],
     end_key: [...region.endKey],
     epoch: { conf_ver: region.epoch.confVer, version: region.epoch.version },

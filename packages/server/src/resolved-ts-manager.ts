@@ -16,10 +16,10 @@ import type { RaftKv, RaftStore } from '@stratakv/raftstore'
 import type { Storage } from '@stratakv/storage'
 import { AbandonedLockResolver, type AbandonedLockResolverDeps } from './abandoned-lock-resolver.ts'
 import type { LiveConfig } from './config/live-config.ts'
-import { LeaderNews } from './edge/leader-news.ts'
-import { leaderNewsService } from './edge/leader-news-service.ts'
 import type { Logger } from './log/logger.ts'
 import { ResolvedTsReports } from './resolved-ts-reports.ts'
+import { CheckLeaderClient } from './service/check-leader-client.ts'
+import { checkLeaderService } from './service/check-leader-service.ts'
 import { writesInFlight } from './writes-in-flight.ts'
 
 export interface ResolvedTsManagerDeps {
@@ -47,11 +47,11 @@ const maxLockBytes = MiB(64)
 export class ResolvedTsManager {
   readonly timestamps: ResolvedTimestamps
   /** The safe timestamps for stale reads. All are 0 when `resolved-ts.enable` is false. */
-  readonly safe: Pick<SafeTimestamps, 'at' | 'heard'>
+  readonly safe: Pick<SafeTimestamps, 'at' | 'update'>
   /** Methods that other stores and clients call. */
   readonly methods: readonly MethodBinding[]
   readonly #deps: ResolvedTsManagerDeps
-  readonly #news: LeaderNews
+  readonly #checkLeader: CheckLeaderClient
   readonly #reports: ResolvedTsReports
   readonly #metrics: Readonly<Record<'lowest' | 'lag' | 'unknown' | 'lockBytes', Gauge>>
   #lockResolver: AbandonedLockResolver | undefined
@@ -61,7 +61,10 @@ export class ResolvedTsManager {
   constructor(deps: ResolvedTsManagerDeps) {
     const { store, kv, storage, clock, placementDriver, logger, telemetry } = deps
     this.#deps = deps
-    this.#news = new LeaderNews({ ...deps, advanceIntervalMs: deps.config.current['resolved-ts.advance-ts-interval'] })
+    this.#checkLeader = new CheckLeaderClient({
+      ...deps,
+      advanceIntervalMs: deps.config.current['resolved-ts.advance-ts-interval'],
+    })
     this.timestamps = new ResolvedTimestamps(
       {
         clock,
@@ -69,11 +72,13 @@ export class ResolvedTsManager {
         leaders: {
           view: (id) => {
             const view = store.replicaView(id)
-            return view === undefined || view.leads === 'no' ? undefined : { ...view, isSure: view.leads === 'sure' }
+            return view === undefined || view.leads === 'no'
+              ? undefined
+              : { ...view, isLeadershipCertain: view.leads === 'confirmed' }
           },
           snapshot: (id) => kv.localSnapshot(id),
           awaitApplied: () => store.awaitApplied(),
-          confirm: (views) => this.#news.confirm(views),
+          confirm: (views) => this.#checkLeader.confirm(views),
         },
         writes: writesInFlight(storage),
         onError: (error, regionId) =>
@@ -81,12 +86,12 @@ export class ResolvedTsManager {
       },
       { maxLockBytes },
     )
-    this.safe = deps.config.current['resolved-ts.enable'] ? this.timestamps.safe : { at: () => 0n, heard() {} }
+    this.safe = deps.config.current['resolved-ts.enable'] ? this.timestamps.safe : { at: () => 0n, update() {} }
     this.#reports = new ResolvedTsReports(
       { ...deps, safe: this.safe },
       { intervalMs: deps.config.current['raftstore.report-min-resolved-ts-interval'] },
     )
-    this.methods = leaderNewsService({ store, safe: this.safe })
+    this.methods = checkLeaderService({ store, safe: this.safe })
     const gauge = (name: string, help: string) => telemetry.gauge({ name: `tikv_resolved_ts_${name}`, help })
     this.#metrics = {
       lowest: gauge('min_resolved_ts', 'Minimum resolved timestamp of the regions that this store leads.'),
@@ -141,7 +146,7 @@ export class ResolvedTsManager {
     this.timestamps.safe.keepOnly((id) => store.view(id) !== undefined)
     this.#timer = clock.after(config.current['resolved-ts.advance-ts-interval'], () => void this.#run())
     // Not awaited, so that slow stores do not delay the next round.
-    void this.#news.tell(states.filter(({ region }) => region.peers.length > 1))
+    void this.#checkLeader.broadcastSafeTs(states.filter(({ region }) => region.peers.length > 1))
   }
 
   #measure(knownCount: number): void {
@@ -149,7 +154,7 @@ export class ResolvedTsManager {
     const lowestTs = this.lowest
     lowest.set(Number(lowestTs))
     lag.set(lowestTs === 0n ? 0 : Math.max(0, this.#deps.clock.unixMs() - physicalMs(lowestTs)))
-    unknown.set(this.timestamps.ledCount - knownCount)
+    unknown.set(this.timestamps.leaderCount - knownCount)
     lockBytes.set(this.timestamps.lockBytes)
   }
 }

@@ -1,5 +1,5 @@
 import type { HttpHandler, StoreId } from '@stratakv/core'
-import { refusal } from './pprof/pprof-http.ts'
+import { pprofError } from './pprof/pprof-http.ts'
 
 /**
  * For a store that shares its process with another: responds with the id of the store that records the profiles of
@@ -8,6 +8,6 @@ import { refusal } from './pprof/pprof-http.ts'
 export function sharedProfilesHttp(recordingStore: StoreId): HttpHandler {
   return ({ path }) =>
     /^\/(profiles|debug\/pprof)(\/|$)/.test(path)
-      ? refusal(501, `this store shares a process with store ${recordingStore}, whose profiles cover both`)
+      ? pprofError(501, `this store shares a process with store ${recordingStore}, whose profiles cover both`)
       : undefined
 }

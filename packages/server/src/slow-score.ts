@@ -6,7 +6,7 @@ export const inspectionMs = 500
 /** Number of inspections per score update. */
 const roundCount = 30
 /** The score doubles if at least this fraction of inspections timed out. */
-const maxLateRatio = 0.1
+const maxTimeoutRatio = 0.1
 /** Without timeouts, the score falls from 100 to 1 within this time. */
 const recoveryMs = 5 * 60_000
 
@@ -17,7 +17,7 @@ const recoveryMs = 5 * 60_000
  */
 export class SlowScore {
   #value = 1
-  #lateCount = 0
+  #timeoutCount = 0
   #count = 0
 
   get value(): number {
@@ -25,15 +25,15 @@ export class SlowScore {
   }
 
   /** Records one inspection. Call it every {@link inspectionMs}. */
-  inspected(isLate: boolean): void {
+  inspected(isTimedOut: boolean): void {
     this.#count++
-    if (isLate) this.#lateCount++
+    if (isTimedOut) this.#timeoutCount++
     if (this.#count < roundCount) return
-    const lateRatio = this.#lateCount / this.#count
-    if (this.#lateCount === 0) this.#value -= (100 * roundCount * inspectionMs) / recoveryMs
-    else this.#value *= 1 + Math.min(lateRatio, maxLateRatio) / maxLateRatio
+    const timeoutRatio = this.#timeoutCount / this.#count
+    if (this.#timeoutCount === 0) this.#value -= (100 * roundCount * inspectionMs) / recoveryMs
+    else this.#value *= 1 + Math.min(timeoutRatio, maxTimeoutRatio) / maxTimeoutRatio
     this.#value = Math.min(100, Math.max(1, this.#value))
-    this.#lateCount = 0
+    this.#timeoutCount = 0
     this.#count = 0
   }
 }

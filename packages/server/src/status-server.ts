@@ -1,11 +1,11 @@
 import type { RequestListener } from 'node:http'
 import {
-  type HttpAnswer,
   type HttpHandler,
   type HttpRequest,
-  jsonAnswer,
+  type HttpResponse,
+  jsonResponse,
   StrataError,
-  textAnswer,
+  textResponse,
 } from '@stratakv/core'
 import type { HttpGate } from './access/http-gate.ts'
 import { publicConfig } from './config/config.ts'
@@ -18,46 +18,46 @@ export interface StatusServerDeps {
   readonly config: LiveConfig
   readonly gate: HttpGate
   /** Serves the paths that {@link statusListener} does not handle itself. */
-  readonly more: HttpHandler | undefined
+  readonly extraRoutes: HttpHandler | undefined
   readonly onUnexpectedError: (path: string, error: unknown) => void
 }
 
 /** TiKV's status server: `GET /status`, `/metrics` and `/config`, `POST /config`, and `PUT /config/reload`. */
 export function statusListener(deps: StatusServerDeps): RequestListener {
   return httpListener({
-    handle: (request) => answerStatus(deps, request),
+    handle: (request) => handleStatus(deps, request),
     gate: deps.gate,
     report: deps.onUnexpectedError,
   })
 }
 
-async function answerStatus(deps: StatusServerDeps, request: HttpRequest): Promise<HttpAnswer> {
+async function handleStatus(deps: StatusServerDeps, request: HttpRequest): Promise<HttpResponse> {
   const { method, path, query } = request
   if (path === '/config/reload')
-    return method === 'PUT' ? reloadConfig(deps.config) : textAnswer(405, 'method not allowed: use PUT')
+    return method === 'PUT' ? reloadConfig(deps.config) : textResponse(405, 'method not allowed: use PUT')
   if (path !== '/status' && path !== '/config') {
-    const answer = (await deps.metrics(request)) ?? (await deps.more?.(request))
-    return answer ?? textAnswer(404, 'path not found')
+    const response = (await deps.metrics(request)) ?? (await deps.extraRoutes?.(request))
+    return response ?? textResponse(404, 'path not found')
   }
   if (method === 'POST' && path === '/config') return changeConfig(deps.config, request.body)
-  if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'method not allowed: use GET')
-  if (path === '/status') return textAnswer(200, '')
+  if (method !== 'GET' && method !== 'HEAD') return textResponse(405, 'method not allowed: use GET')
+  if (path === '/status') return textResponse(200, '')
   const full = query.get('full') ?? 'false'
-  if (full !== 'true' && full !== 'false') return textAnswer(400, `full must be true or false, got ${full}`)
-  return jsonAnswer(200, publicConfig(deps.config.current))
+  if (full !== 'true' && full !== 'false') return textResponse(400, `full must be true or false, got ${full}`)
+  return jsonResponse(200, publicConfig(deps.config.current))
 }
 
 /**
  * TiKV's response is always empty. This one lists the keys that need a restart, which the operator could not otherwise
  * see.
  */
-async function reloadConfig(config: LiveConfig): Promise<HttpAnswer> {
+async function reloadConfig(config: LiveConfig): Promise<HttpResponse> {
   try {
     const waiting = await config.reload()
-    if (waiting.length === 0) return textAnswer(200, '')
-    return textAnswer(200, `not applied, because they require a restart: ${waiting.join(', ')}\n`)
+    if (waiting.length === 0) return textResponse(200, '')
+    return textResponse(200, `not applied, because they require a restart: ${waiting.join(', ')}\n`)
   } catch (error) {
-    if (error instanceof StrataError) return textAnswer(500, `failed to update, error: ${error.message}\n`)
+    if (error instanceof StrataError) return textResponse(500, `failed to update, error: ${error.message}\n`)
     throw error
   }
 }
@@ -66,7 +66,7 @@ async function reloadConfig(config: LiveConfig): Promise<HttpAnswer> {
  * Accepts a JSON object with dotted keys. As in TiKV, every failure has status 500; the message states whether the
  * change was applied.
  */
-async function changeConfig(config: LiveConfig, body: string): Promise<HttpAnswer> {
+async function changeConfig(config: LiveConfig, body: string): Promise<HttpResponse> {
   let values: unknown
   try {
     values = JSON.parse(body)
@@ -74,14 +74,14 @@ async function changeConfig(config: LiveConfig, body: string): Promise<HttpAnswe
     values = undefined
   }
   if (typeof values !== 'object' || values === null || Array.isArray(values)) {
-    return textAnswer(500, 'send a JSON object such as {"pessimistic-txn.pipelined": false}\n')
+    return textResponse(500, 'send a JSON object such as {"pessimistic-txn.pipelined": false}\n')
   }
   try {
     await config.change(values as Record<string, unknown>)
-    return textAnswer(200, '')
+    return textResponse(200, '')
   } catch (error) {
     if (error instanceof ConfigChangeError || error instanceof ConfigNotSavedError)
-      return textAnswer(500, `${error.message}\n`)
+      return textResponse(500, `${error.message}\n`)
     throw error
   }
 }

@@ -9,7 +9,6 @@ import type {
   TransactionMode,
 } from '@stratakv/client'
 import {
-  below,
   type Check,
   ClosedError,
   checkArgument,
@@ -23,6 +22,7 @@ import {
   type RaftLogEngine,
   type Random,
   type Rpc,
+  randomBelow,
   type StoreId,
   systemClock,
   systemRandom,
@@ -34,7 +34,7 @@ import type { Storage } from '@stratakv/storage'
 import { composeNode } from './compose-node.ts'
 import type { ComposedNode, EmbeddedCalls } from './composed-node.ts'
 import { isLoopback } from './config/addresses.ts'
-import { loadingFrom, savingTo } from './config/config-file.ts'
+import { configFileLoader, configFileSaver } from './config/config-file.ts'
 import { nodeConfig } from './config/join-list.ts'
 import type { Config } from './config/keys.ts'
 import {
@@ -45,19 +45,19 @@ import {
   raftLogDirectory,
 } from './data-directory/data-directory.ts'
 import { type DiskWatchdog, watchDisks } from './disk-watchdog.ts'
-import { faultableMethods } from './edge/faulty-calls.ts'
-import { FaultsExposedError, FaultsOffError } from './faults/errors.ts'
+import { FaultsDisabledError, FaultsExposedError } from './faults/errors.ts'
 import { type FaultOptions, type Faults, NodeFaults } from './faults/node-faults.ts'
-import { type Logger, silentLogger, validLogger } from './log/logger.ts'
+import { type Logger, silentLogger, validLogger, withComponent } from './log/logger.ts'
 import { systemLoopDelay } from './loop-delay.ts'
 import { type NodeDisk, openNodeDisk } from './node-disk.ts'
-import { type Endpoints, type ServedNode, serveNode } from './node-edges.ts'
 import type { NodeIdentity } from './node-parts.ts'
 import { type NodePlacementDriver, openNodePd } from './node-pd.ts'
 import { activityOf, type NodeProfiler, openNodeProfiler } from './node-profiler.ts'
 import { channelSecurityOf } from './node-security.ts'
+import { type Endpoints, type ServedNode, serveNode } from './node-server.ts'
 import type { RaftLogDeps } from './open-raft-log.ts'
 import { type PrometheusTelemetry, prometheusTelemetry } from './prometheus-telemetry.ts'
+import { faultableMethods } from './service/faulty-calls.ts'
 import { type ShutdownStep, shutDown } from './shutdown.ts'
 import { storeTransport } from './store-transport.ts'
 import { productVersion } from './version.ts'
@@ -150,8 +150,8 @@ export class StorageNode implements AsyncDisposable {
    * Opens the node, creating its data directory if necessary. With `embedded-pd.join`, it also opens the PD port and
    * waits for a PD leader.
    *
-   * @throws InvalidArgumentError, ConfigValueError, JoinPlaceError, JoinMissingError, IoBackendUnavailableError,
-   * DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, DamagedMarkerError,
+   * @throws InvalidArgumentError, ConfigValueError, JoinAddressError, JoinMissingError, IoBackendUnavailableError,
+   * DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, MarkerCorruptionError,
    * EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterError, FaultsExposedError, or an error of
    * the engine, PD or composeNode. Nothing is left open or locked then.
    */
@@ -171,7 +171,7 @@ export class StorageNode implements AsyncDisposable {
     const clock = systemClock()
     const random = systemRandom()
     const telemetry = prometheusTelemetry({ clock }, { processMetrics: options.processMetrics ?? false })
-    const faults = openFaults(options.faults, { random, telemetry, logger }, config)
+    const faults = openFaults(options.faults, { random, telemetry, logger: withComponent(logger, 'faults') }, config)
     const isMemory = config['storage.engine'] === 'memory'
     const disk = isMemory ? memoryDisk(random) : await openNodeDisk(config['storage.io-backend'], { logger })
     const { fs } = disk
@@ -186,8 +186,8 @@ export class StorageNode implements AsyncDisposable {
               engine: config['storage.engine'],
               version: productVersion,
               raftEnginePath: config['raft-engine.dir'],
-              isPlacementDriverElsewhere: config['pd.endpoints'].length > 0,
-              isOneOfSeveral: config['embedded-pd.join'].length > 0,
+              usesExternalPd: config['pd.endpoints'].length > 0,
+              isMultiMemberPd: config['embedded-pd.join'].length > 0,
             },
           )
       if (directory !== undefined) undo.push(() => directory.release())
@@ -203,11 +203,19 @@ export class StorageNode implements AsyncDisposable {
       undo.push(() => placementDriver.close())
       let storeMethods: readonly MethodBinding[] = []
       const transport = (self: NodeIdentity) => {
-        const made = storeTransport({ rpc, clock, random, logger, placementDriver: placementDriver.face }, self, config)
-        storeMethods = made.methods
-        return made
+        const created = storeTransport(
+          { rpc, clock, random, logger: withComponent(logger, 'transport'), placementDriver: placementDriver.api },
+          self,
+          config,
+        )
+        storeMethods = created.methods
+        return created
       }
-      const { engine, logEngine } = await openEngines({ fs, clock, telemetry, logger }, directory, config)
+      const { engine, logEngine } = await openEngines(
+        { fs, clock, telemetry, logger: withComponent(logger, 'engine') },
+        directory,
+        config,
+      )
       const node = await placementDriver.duringStartup(() =>
         composeNode(
           {
@@ -215,20 +223,20 @@ export class StorageNode implements AsyncDisposable {
             ...(logEngine === undefined ? {} : { logEngine }),
             ...(directory === undefined ? {} : { snapshots: { fileSystem: fs, directory: directory.snapshotPath } }),
             faults,
-            placementDriver: placementDriver.face,
+            placementDriver: placementDriver.api,
             records: placementDriver.records,
             transport,
             rpc,
             clock,
             random,
             // All requests of one event-loop iteration share one log write and one message per follower.
-            schedule: (turn) => void setImmediate(turn),
+            schedule: (poll) => void setImmediate(poll),
             telemetry,
             logger,
             openLoopDelay: systemLoopDelay,
             ...(options.configFile === undefined
               ? {}
-              : { saveConfig: savingTo(options.configFile), loadConfig: loadingFrom(options.configFile) }),
+              : { saveConfig: configFileSaver(options.configFile), loadConfig: configFileLoader(options.configFile) }),
             ...(directory === undefined ? {} : { diskSpace: () => fs.diskSpace(directory.path) }),
             logAvailableBytes: directory && logAvailableBytes(fs, config),
           },
@@ -243,7 +251,15 @@ export class StorageNode implements AsyncDisposable {
       profiler =
         profiling === true
           ? openNodeProfiler(
-              { fs, clock, random, telemetry, logger, config: node.liveConfig, describe: () => activityOf(node) },
+              {
+                fs,
+                clock,
+                random,
+                telemetry,
+                logger: withComponent(logger, 'profiler'),
+                config: node.liveConfig,
+                describe: () => activityOf(node),
+              },
               directory?.profilesPath,
             )
           : undefined
@@ -316,7 +332,7 @@ export class StorageNode implements AsyncDisposable {
    * Returns `raw`, `txn`, `begin`, `snapshot` and `changes` for a keyspace. With API V2, the node's own methods use the
    * keyspace `DEFAULT`. Repeated calls with the same name return the same object, which is closed with the node.
    *
-   * @throws KeyspacesOffError with API V1, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD client
+   * @throws KeyspacesDisabledError with API V1, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD client
    */
   keyspace(name: string, ...surplus: []): Promise<EmbeddedCalls> {
     return this.#owned.node.keyspace(name, ...surplus)
@@ -344,7 +360,7 @@ export class StorageNode implements AsyncDisposable {
 
   /** The cluster's PD: the embedded one, or a client for `pd.endpoints`. */
   get placementDriver(): PlacementDriver {
-    return this.#owned.placementDriver.face
+    return this.#owned.placementDriver.api
   }
 
   get clusterId(): bigint {
@@ -355,10 +371,10 @@ export class StorageNode implements AsyncDisposable {
     return this.#owned.node.config
   }
 
-  /** Injects faults for tests. @throws FaultsOffError when the node was opened without `faults` */
+  /** Injects faults for tests. @throws FaultsDisabledError when the node was opened without `faults` */
   get faults(): Faults {
     const { faults } = this.#owned
-    if (faults === undefined) throw new FaultsOffError()
+    if (faults === undefined) throw new FaultsDisabledError()
     return faults
   }
 
@@ -382,10 +398,10 @@ export class StorageNode implements AsyncDisposable {
     const { directory, disk } = this.#owned
     const served = await serveNode({
       ...this.#owned,
-      historyPlace: directory && { fs: disk.fs, path: directory.historyPath },
+      historyLocation: directory && { fs: disk.fs, path: directory.historyPath },
       placementDriver: embedded,
       memberAddress: member?.address,
-      ...(member === undefined ? {} : { leading: () => member.member.current }),
+      ...(member === undefined ? {} : { leaderPd: () => member.member.current }),
       records,
     })
     disk.announce()
@@ -405,7 +421,7 @@ export class StorageNode implements AsyncDisposable {
   async #close(): Promise<void> {
     const { node, placementDriver, rpc, directory, disk, profiler, watchdog } = this.#owned
     await shutDown([
-      async () => placementDriver.member?.handOver(),
+      async () => placementDriver.member?.transferLeadership(),
       () => node.drain(),
       async () => {
         // A failed `serve` has already closed what it opened and thrown to its caller.
@@ -428,7 +444,7 @@ function memoryDisk(random: Random): NodeDisk {
 }
 
 /** Generated seeds are below this, so that they are easy to type. */
-const maxDrawnSeeds = 1_000_000
+const maxGeneratedSeed = 1_000_000
 
 function openFaults(
   options: FaultOptions | undefined,
@@ -440,7 +456,7 @@ function openFaults(
     if (!options.exposed && config[key] !== '' && !isLoopback(config[key]))
       throw new FaultsExposedError(key, config[key])
   }
-  const seed = options.seed ?? below(deps.random, maxDrawnSeeds)
+  const seed = options.seed ?? randomBelow(deps.random, maxGeneratedSeed)
   deps.logger.info('fault injection is enabled', { faultSeed: seed })
   return new NodeFaults(deps, { seed, methods: faultableMethods() })
 }

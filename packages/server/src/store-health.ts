@@ -21,7 +21,7 @@ export interface StoreHealthOptions {
   readonly electionTimeoutMs: number
 }
 
-type HealthFigures = Pick<StoreStats, 'isBusy' | 'slowScore' | 'proposeWaitMs' | 'loopDelayMs'>
+type HealthStats = Pick<StoreStats, 'isBusy' | 'slowScore' | 'proposeWaitMs' | 'loopDelayMs'>
 
 /** Measures a store's health for its heartbeats, by checking the Raft log's write latency every 500 ms. */
 export class StoreHealth {
@@ -37,19 +37,19 @@ export class StoreHealth {
   constructor(deps: StoreHealthDeps, options: StoreHealthOptions) {
     this.#deps = deps
     this.#options = options
-    this.#arm()
+    this.#schedule()
   }
 
   /** Returns the stats since the last call. */
-  take(): HealthFigures {
+  take(): HealthStats {
     const { clock, store, loopDelay } = this.#deps
     const delays = loopDelay?.take()
     const proposeWaitMs = store.takeProposeWaitMs()
     const runningMs = this.#inspectedSince === undefined ? 0 : clock.now() - this.#inspectedSince
-    const stillMs = Math.max(this.#longestMs, runningMs, delays?.maxMs ?? 0)
+    const stalledMs = Math.max(this.#longestMs, runningMs, delays?.maxMs ?? 0)
     this.#longestMs = 0
     return {
-      isBusy: stillMs >= this.#options.electionTimeoutMs,
+      isBusy: stalledMs >= this.#options.electionTimeoutMs,
       slowScore: this.#score.value,
       ...(proposeWaitMs === undefined ? {} : { proposeWaitMs }),
       ...(delays === undefined ? {} : { loopDelayMs: delays.p99Ms }),
@@ -61,9 +61,9 @@ export class StoreHealth {
     this.#deps.loopDelay?.close()
   }
 
-  #arm(): void {
+  #schedule(): void {
     this.#timer = this.#deps.clock.after(inspectionMs, () => {
-      this.#arm()
+      this.#schedule()
       // Only one inspection runs at a time, so they do not pile up on a hung disk.
       if (this.#inspectedSince === undefined) void this.#inspect()
       else this.#score.inspected(true)
@@ -75,10 +75,10 @@ export class StoreHealth {
     const since = clock.now()
     this.#inspectedSince = since
     await store.awaitLogged()
-    const tookMs = clock.now() - since
+    const durationMs = clock.now() - since
     this.#inspectedSince = undefined
-    this.#longestMs = Math.max(this.#longestMs, tookMs)
+    this.#longestMs = Math.max(this.#longestMs, durationMs)
     // A slower inspection was already counted as timed out by the timer.
-    if (tookMs < inspectionMs) this.#score.inspected(false)
+    if (durationMs < inspectionMs) this.#score.inspected(false)
   }
 }

@@ -1,7 +1,7 @@
 import { checkArgument, is, type MethodBinding } from '@stratakv/core'
 import type { ReportUnexpected } from '@stratakv/grpc'
 import { type ComposedNode, validComposedNode } from './composed-node.ts'
-import { tikvService } from './edge/tikv-service.ts'
+import { tikvService } from './service/tikv-service.ts'
 
 /**
  * The methods that clients call on a store: `tikvpb.Tikv` and `cdcpb.ChangeData`. Use them to serve a node over a transport of your own.

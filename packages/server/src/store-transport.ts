@@ -25,16 +25,16 @@ export function storeTransport(deps: StoreTransportDeps, self: NodeIdentity, con
           throw new Error(`store ${storeId} is not in the cluster`)
         return store.address
       },
-      onTrouble: (storeId, error) =>
+      onError: (storeId, error) =>
         logger.warn('failed to send Raft messages to a store', { storeId, error: error.message }),
-      onShutDown: (storeId) => logger.info('a peer store is shutting down', { storeId }),
+      onShutdown: (storeId) => logger.info('a peer store is shutting down', { storeId }),
     },
     {
       ...self,
       maxQueueCount: config['server.raft-client-queue-size'],
       maxBatchCount: config['server.raft-msg-max-batch-size'],
-      maxSendingCount: config['server.concurrent-send-snap-limit'],
-      maxReceivingCount: config['server.concurrent-recv-snap-limit'],
+      maxConcurrentSnapshotSends: config['server.concurrent-send-snap-limit'],
+      maxConcurrentSnapshotReceives: config['server.concurrent-recv-snap-limit'],
       snapshotBytesPerSecond: config['server.snap-max-write-bytes-per-sec'],
     },
   )

@@ -9,7 +9,7 @@ export interface StoredLockList {
   /** Number of locks found, including those omitted from `locks`. */
   readonly foundCount: number
   /** False if the scan timed out, in which case the locks with the highest keys are missing. */
-  readonly isWhole: boolean
+  readonly isComplete: boolean
 }
 
 export interface StoredLocksDeps {
@@ -22,7 +22,7 @@ export interface StoredLocksDeps {
 /** Number of locks read between yields to the event loop, which matches LevelDB's batch size. */
 const maxPageSize = 1000
 /** Time limit of one scan, which is enough for about 100,000 locks. */
-const maxSearchMs = 1000
+const scanTimeoutMs = 1000
 
 /** Finds the locks that are on disk, in the regions that a store leads. */
 export class StoredLocks {
@@ -43,27 +43,27 @@ export class StoredLocks {
 
   async #run(): Promise<StoredLockList> {
     const { engine, clock } = this.#deps
-    const deadline = clock.now() + maxSearchMs
+    const deadline = clock.now() + scanTimeoutMs
     const cursor = engine.iterate('lock', { lowerBound: dataMinKey, upperBound: dataMaxKey })
     let oldest: readonly FoundLock[] = []
     let foundCount = 0
     try {
       const first = cursor.seekToFirst()
-      let isThere = isPromise(first) ? await first : first
-      while (isThere) {
+      let isValid = isPromise(first) ? await first : first
+      while (isValid) {
         const page: LockRecord[] = []
-        while (isThere && page.length < maxPageSize) {
+        while (isValid && page.length < maxPageSize) {
           page.push({ key: logicalKey(cursor.key), record: cursor.value })
           const moved = cursor.next()
-          isThere = isPromise(moved) ? await moved : moved
+          isValid = isPromise(moved) ? await moved : moved
         }
         const found = this.#led(page)
         foundCount += found.length
         oldest = oldestLocks([...oldest, ...found])
-        if (isThere && clock.now() >= deadline) return { locks: oldest, foundCount, isWhole: false }
+        if (isValid && clock.now() >= deadline) return { locks: oldest, foundCount, isComplete: false }
         await sleep(clock, 0)
       }
-      return { locks: oldest, foundCount, isWhole: true }
+      return { locks: oldest, foundCount, isComplete: true }
     } finally {
       cursor.close()
     }
@@ -73,7 +73,7 @@ export class StoredLocks {
   #led(page: readonly LockRecord[]): FoundLock[] {
     return this.#deps
       .regions()
-      .filter(({ isLeader, region }) => isLeader && touches(region, page))
+      .filter(({ isLeader, region }) => isLeader && overlaps(region, page))
       .flatMap(({ region }) => {
         const inside: FoundLock[] = []
         for (let at = firstFrom(page, region.startKey); at < page.length; at++) {
@@ -92,7 +92,7 @@ interface LockRecord {
 }
 
 /** True when the region's range and that of the page overlap. */
-function touches({ startKey, endKey }: Region, page: readonly LockRecord[]): boolean {
+function overlaps({ startKey, endKey }: Region, page: readonly LockRecord[]): boolean {
   return (
     compareBytes(startKey, page.at(-1)!.key) <= 0 && (endKey.length === 0 || compareBytes(endKey, page[0]!.key) > 0)
   )

@@ -14,11 +14,11 @@ export function writesInFlight({
   rawWritesInFlight: rawWrites,
 }: Pick<Storage, 'concurrency' | 'rawWritesInFlight'>): WritesInFlight {
   return {
-    raise(timestamp) {
+    updateMaxTs(timestamp) {
       concurrency.bound.updateIssued(timestamp)
       rawWrites?.startAbove(timestamp)
     },
-    lowest({ id, startKey, endKey }) {
+    minLockTs({ id, startKey, endKey }) {
       // A raw write becomes visible at its timestamp, whereas a transaction commits above its start timestamp.
       const rawTs = rawWrites?.lowest(id)
       let lowest: Timestamp | undefined = rawTs === undefined ? undefined : rawTs - 1n

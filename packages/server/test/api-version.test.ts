@@ -57,8 +57,8 @@ it("V2 rejects invalid requests with TiKV's messages, in the fields that clients
   )
   expect((await put({ cf: 'default' })).error).toBe('cf is deprecated in API V2, cf name: default')
   const scan = kvrpcpb.RawScanRequest.create({ context, startKey: bytes('r'), limit: 9 })
-  const [refused] = (await store.call(tikvMethods.rawScan, scan)).kvs
-  expect(refused?.error?.abort).toContain('range: (Some("72"), None)')
+  const [rejected] = (await store.call(tikvMethods.rawScan, scan)).kvs
+  expect(rejected?.error?.abort).toContain('range: (Some("72"), None)')
   const get = kvrpcpb.GetRequest.create({ context, key: bytes('ta'), version: 9n })
   expect((await store.call(tikvMethods.kvGet, get)).error?.abort).toMatch(/^Error\(InvalidKeyMode/)
   const ofTidb = kvrpcpb.GetRequest.create({ context: old, key: bytes('ta'), version: 9n })

@@ -3,7 +3,7 @@ import type {
   Bytes,
   Changes,
   CompareAndSwap,
-  KeyRange,
+  KeyRangeInput,
   KeyValue,
   RawPair,
   RawScanOptions,
@@ -54,10 +54,10 @@ const ttlSeconds = {
 const paging = { pageSize: count, keyOnly: flag }
 const runOptions = options({
   mode: oneOf('optimistic', 'pessimistic'),
-  lockWaitMs: unset(duration),
+  lockWaitTimeoutMs: unset(duration),
   asyncCommit: flag,
   onePhaseCommit: flag,
-  maxEntryCount: large,
+  maxEntries: large,
   maxEntryBytes: large,
   maxTransactionBytes: large,
 })
@@ -66,19 +66,19 @@ const runOptions = options({
 type Model = Map<string, string>
 
 interface Method {
-  readonly takes: ArgumentType
+  readonly signature: ArgumentType
   /** Applies a successful call to the model and checks its result. */
   readonly effect?: (model: Model, result: never, ...args: never[]) => unknown
 }
 
 const method = (types: ArgumentType[], effect: Method['effect'] = () => {}): Method => ({
-  takes: parameters(...types),
+  signature: parameters(...types),
   effect,
 })
 const hex = (value: Bytes) => Buffer.from(value).toString('hex')
 const hexPairs = (pairs: KeyValue[]) => pairs.map(({ key, value }) => [hex(key), hex(value)])
 
-function select(model: Model, { start = '', end = '', prefix = '' }: KeyRange = {}, keyOnly = false) {
+function select(model: Model, { start = '', end = '', prefix = '' }: KeyRangeInput = {}, keyOnly = false) {
   return [...model.keys()]
     .sort()
     .filter((key) => key.startsWith(hex(prefix)) && key >= hex(start) && (end.length === 0 || key < hex(end)))
@@ -91,10 +91,11 @@ const gotAll = (model: Model, values: Uint8Array[], keys: Bytes[]) =>
   keys.map((key, index) => got(model, values[index], key))
 const put = (model: Model, _: unknown, key: Bytes, value: Bytes) => model.set(hex(key), hex(value))
 const deleted = (model: Model, _: unknown, key: Bytes) => model.delete(hex(key))
-const scanned = (reverse: boolean) => (model: Model, pairs: KeyValue[], keys: KeyRange, given?: RawScanOptions) => {
-  const all = select(model, keys, given?.keyOnly)
-  expect(hexPairs(pairs)).toEqual((reverse ? all.reverse() : all).slice(0, given?.limit))
-}
+const scanned =
+  (reverse: boolean) => (model: Model, pairs: KeyValue[], keys: KeyRangeInput, given?: RawScanOptions) => {
+    const all = select(model, keys, given?.keyOnly)
+    expect(hexPairs(pairs)).toEqual((reverse ? all.reverse() : all).slice(0, given?.limit))
+  }
 
 const rawMethods = {
   get: method([bytes, rawOptions({ readFrom })], got),
@@ -113,7 +114,7 @@ const rawMethods = {
   ),
   deleteRange: method(
     [range, rawOptions({ allowAll: flag })],
-    (model, _, keys: KeyRange, given?: { allowAll?: boolean }) => {
+    (model, _, keys: KeyRangeInput, given?: { allowAll?: boolean }) => {
       if (!keys.start?.length && !keys.end?.length && !keys.prefix?.length) expect(given?.allowAll).toBe(true)
       for (const [key] of select(model, keys)) model.delete(key)
     },
@@ -128,10 +129,10 @@ const rawMethods = {
   reverseScan: method([range, rawOptions({ ...paging, readFrom, limit: count })], scanned(true)),
   batchScan: method(
     [arrayOf(range), count, rawOptions({ ...paging, readFrom })],
-    (model, found: KeyValue[][], ranges: KeyRange[], limit: number, given?: RawScanOptions) =>
+    (model, found: KeyValue[][], ranges: KeyRangeInput[], limit: number, given?: RawScanOptions) =>
       ranges.map((keys, index) => scanned(false)(model, found[index]!, keys, { ...given, limit })),
   ),
-  checksum: method([range, options()], (model, sum: { pairCount: number }, keys: KeyRange) =>
+  checksum: method([range, options()], (model, sum: { pairCount: number }, keys: KeyRangeInput) =>
     expect(sum.pairCount).toBe(select(model, keys).length),
   ),
 }
@@ -143,7 +144,7 @@ const snapshotMethods = {
   reverseScan: method([optional(range), options({ ...paging, limit: count })], scanned(true)),
 }
 
-const release: Method = { takes: { ...parameters(), allows: () => true } }
+const release: Method = { signature: { ...parameters(), allows: () => true } }
 const txnMethods = {
   ...snapshotMethods,
   put: method([bytes, bytes], put),
@@ -167,7 +168,7 @@ const sharedMethods = {
       ...bounds,
       from: timestamp,
       kind: oneOf('raw', 'txn'),
-      keepFor: record({ name, seconds: count }, 'name', 'seconds'),
+      retention: record({ name, ttlSeconds: count }, 'name', 'ttlSeconds'),
       maxBufferBytes: large,
       checkpointIntervalMs: duration,
     }),
@@ -193,12 +194,12 @@ const subjects: Record<string, Subject> = {
   'an embedded RawClient': { methods: rawMethods, open: ({ node }) => node.raw },
   'a RawClient over gRPC': { methods: rawMethods, open: ({ client }) => client.raw },
   Snapshot: { methods: snapshotMethods, open: ({ client }) => client.snapshot() },
-  Transaction: { methods: { ...txnMethods, lock: { takes: arrayOf(bytes) } }, open: ({ node }) => node.begin() },
+  Transaction: { methods: { ...txnMethods, lock: { signature: arrayOf(bytes) } }, open: ({ node }) => node.begin() },
   PessimisticTransaction: {
     methods: {
       ...txnMethods,
-      lock: method([arrayOf(bytes), options({ lockWaitMs: duration })], gotAll),
-      getForUpdate: method([bytes, options({ lockWaitMs: duration })], got),
+      lock: method([arrayOf(bytes), options({ lockWaitTimeoutMs: duration })], gotAll),
+      getForUpdate: method([bytes, options({ lockWaitTimeoutMs: duration })], got),
     },
     open: ({ client }) => client.begin({ mode: 'pessimistic' }),
   },
@@ -279,17 +280,17 @@ async function checkSubject({ methods, open }: Subject, numRuns: number): Promis
   const keys = new Set(methodsOf(await open(fixture, false)))
   expect(keys, 'every public method needs an entry in this test').toEqual(new Set(Reflect.ownKeys(methods)))
   for (const key of keys) {
-    const { takes, effect } = methods[key]!
+    const { signature, effect } = methods[key]!
     const closes = methods[key] === release
     const calls = fc.oneof(
-      takes.valid.map((args) => ({ key, args, isValid: true })),
-      { arbitrary: takes.mutated.filter(Array.isArray).map((args) => ({ key, args, isValid: false })), weight: 3 },
+      signature.valid.map((args) => ({ key, args, isValid: true })),
+      { arbitrary: signature.mutated.filter(Array.isArray).map((args) => ({ key, args, isValid: false })), weight: 3 },
     )
     const property = fc.asyncProperty(calls, async ({ args, isValid }) => {
       const models = { raw: initialModel(), txn: initialModel() }
       const [outcome] = await Promise.allSettled([invoke(await open(fixture, closes), key, args as unknown[])])
       try {
-        if (!takes.allows(args))
+        if (!signature.allows(args))
           expect(outcome).toEqual({ status: 'rejected', reason: expect.any(InvalidArgumentError) })
         else if (outcome.status === 'fulfilled') {
           await effect?.(methods === rawMethods ? models.raw : models.txn, outcome.value as never, ...(args as never[]))

@@ -78,9 +78,11 @@ describe('arguments of the client', () => {
     await expectInvalid('arguments[2]', () => node.txn((txn) => txn.put('a', 'a', { ttlSeconds: 1 })))
     await expectInvalid('options.dataDir', () => StorageNode.open({ config, dataDir: 'unused' }))
     await expectInvalid('options.dataDir', () => StorageNode.open({ dataDir: 'a\0' }))
-    await expectInvalid('options.lockWaitMs', () => node.txn(() => {}, { lockWaitMs: 1 }))
+    await expectInvalid('options.lockWaitTimeoutMs', () => node.txn(() => {}, { lockWaitTimeoutMs: 1 }))
     await expectInvalid('work', () => node.txn(function* () {}))
-    await expectInvalid('options.keepFor.name', () => node.changes({ keepFor: { name: 'a'.repeat(2000), seconds: 1 } }))
+    await expectInvalid('options.retention.name', () =>
+      node.changes({ retention: { name: 'a'.repeat(2000), ttlSeconds: 1 } }),
+    )
     await expectInvalid('options.ageMs', () => node.snapshot({ at: 1n, ageMs: 1 }))
     await expectInvalid('options.start', () => node.changes({ start: 'b', end: 'a' }))
   })
@@ -108,7 +110,7 @@ describe('arguments of the client', () => {
 
   it('locks all keys of a call or none', async () => {
     await using node = await StorageNode.open({ config })
-    const txn = await node.begin({ maxEntryCount: 1 })
+    const txn = await node.begin({ maxEntries: 1 })
     await expectInvalid('keys[1]', () => txn.lock('a', 1 as never))
     expect(() => txn.lock('a', 'b')).toThrow(clientApi.TransactionTooLargeError)
     expect(await txn.commit()).toBeUndefined()
@@ -117,15 +119,25 @@ describe('arguments of the client', () => {
   it('does not drop a batch when an option of the client is undefined or 0', async () => {
     await using served = await serveTestNode()
     const pd = [served.endpoints.pd]
-    await expectInvalid('options.raw.maxParallelRequests', () => connect({ pd, raw: { maxParallelRequests: 0 } }))
+    await expectInvalid('options.raw.maxConcurrentRequests', () => connect({ pd, raw: { maxConcurrentRequests: 0 } }))
     await using client = await connect({
       pd,
-      raw: { maxParallelRequests: undefined },
+      raw: { maxConcurrentRequests: undefined },
       grpc: { connectionsPerAddress: undefined },
     } as never)
     await client.raw.batchPut([{ key: 'a', value: 'a' }])
     expect(await keysOf(client.raw.scan({}))).toEqual(['a'])
   })
+
+  it.each([[['127.0.0.1:1']], [['127.0.0.1:1', 'localhost:2']]])(
+    'reports that %j refuse the connection',
+    async (pd) => {
+      await expect(connect({ pd })).rejects.toMatchObject({
+        code: 'PD_CLIENT_UNAVAILABLE',
+        message: `cannot connect to PD at ${pd.join(', ')}: connection refused`,
+      })
+    },
+  )
 
   it('validates the options of connect before it connects', async () => {
     const pd = ['127.0.0.1:1']
@@ -201,7 +213,7 @@ describe('arguments of the server and of gRPC', () => {
     )
     await expectInvalid('options.allowedCommonNames', () =>
       grpc.ServerSecurity.open(
-        { onRefused() {}, onUnusableFiles() {} },
+        { onRejected() {}, onReloadError() {} },
         { certPath: 'a', keyPath: 'b', allowedCommonNames: ['tidb'] },
       ),
     )

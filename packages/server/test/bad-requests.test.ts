@@ -67,8 +67,8 @@ describe('malformed protobuf', () => {
   })
 
   it('terminates the BatchCommands stream that carries it', async () => {
-    const { answers, status: ended } = await served.store.converse(tikvMethods.batchCommands, [malformed])
-    expect(answers).toEqual([])
+    const { responses, status: ended } = await served.store.exchange(tikvMethods.batchCommands, [malformed])
+    expect(responses).toEqual([])
     expect(ended.code).not.toBe(status.OK)
     expect(ended.details).toContain('tikvpb.BatchCommandsRequest')
   })
@@ -76,7 +76,7 @@ describe('malformed protobuf', () => {
   it('fails a PD call, unary and in a Tso stream', async () => {
     const failure = await served.pd.failure(pdMethods.getRegion, malformed)
     expect(failure.details).toContain('pdpb.GetRegionRequest')
-    const { status: ended } = await served.pd.converse(pdMethods.tso, [malformed])
+    const { status: ended } = await served.pd.exchange(pdMethods.tso, [malformed])
     expect(ended.code).not.toBe(status.OK)
     expect(ended.details).toContain('pdpb.TsoRequest')
   })
@@ -127,12 +127,12 @@ describe('malformed protobuf', () => {
     for (let at = message.indexOf(0xff); at >= 0; at = message.indexOf(0xff, at + 1)) {
       if (largest.equals(message.subarray(at, at + 8))) message[at + 7] = 0x7f
     }
-    const { answers, status: ended } = await served.store.converse(tikvMethods.batchCommands, [message])
+    const { responses, status: ended } = await served.store.exchange(tikvMethods.batchCommands, [message])
     expect(ended.code).toBe(status.OK)
-    const answered = answers.flatMap(({ requestIds, responses }) =>
+    const responded = responses.flatMap(({ requestIds, responses }) =>
       requestIds.map((id, at) => [id, responses[at]!.cmd]),
     )
-    const byId = Object.fromEntries(answered)
+    const byId = Object.fromEntries(responded)
     expect(byId[1].value).toMatchObject({ value: bytes('safe'), regionError: undefined })
     expect(byId[2].value.regionError.regionNotFound).toBeDefined()
     expect(byId[3].value).toMatchObject({ errors: [], regionError: undefined })
@@ -142,7 +142,7 @@ describe('malformed protobuf', () => {
   it('terminates a BatchCommands stream with a request id that is too large', async () => {
     const requests = [{ cmd: undefined }]
     const message = BatchCommandsRequest.create({ requests, requestIds: [Number.MAX_SAFE_INTEGER] })
-    const { status: ended } = await served.store.converse(tikvMethods.batchCommands, [
+    const { status: ended } = await served.store.exchange(tikvMethods.batchCommands, [
       BatchCommandsRequest.encode(message),
     ])
     expect(ended.code).toBe(status.INVALID_ARGUMENT)
@@ -150,10 +150,10 @@ describe('malformed protobuf', () => {
 
   it('terminates a BatchCommands stream when ids and requests do not match', async () => {
     const message = BatchCommandsRequest.create({ requests: [{ cmd: undefined }], requestIds: [1, 2] })
-    const { answers, status: ended } = await served.store.converse(tikvMethods.batchCommands, [
+    const { responses, status: ended } = await served.store.exchange(tikvMethods.batchCommands, [
       BatchCommandsRequest.encode(message),
     ])
-    expect(answers).toEqual([])
+    expect(responses).toEqual([])
     expect(ended).toEqual({ code: status.INVALID_ARGUMENT, details: 'the message has 1 requests but 2 request ids' })
   })
 })
@@ -204,7 +204,7 @@ describe('limits', () => {
       { forUpdateTs: max, tryOnePc: true },
     ]) {
       const { errors } = await prewrite({ key }, fields)
-      expect(errors[0]?.abort).toMatch(/needs a start version|room for a commit timestamp/)
+      expect(errors[0]?.abort).toMatch(/requires a start version|no commit timestamp can be above them/)
     }
     const request = kvrpcpb.MvccGetByKeyRequest.create({ context: served.route.context, key })
     const { info } = await served.store.call(tikvMethods.mvccGetByKey, request)
@@ -279,10 +279,10 @@ describe('a misrouted request', () => {
     const context = { ...served.route.context, clusterId: 42n }
     const value = kvrpcpb.RawPutRequest.create({ context, key: bytes('bad'), value: bytes('v') })
     const message = BatchCommandsRequest.create({ requests: [{ cmd: { case: 'rawPut', value } }], requestIds: [1] })
-    const { answers, status: ended } = await served.store.converse(tikvMethods.batchCommands, [
+    const { responses, status: ended } = await served.store.exchange(tikvMethods.batchCommands, [
       BatchCommandsRequest.encode(message),
     ])
-    expect(answers).toEqual([])
+    expect(responses).toEqual([])
     expect(ended.code).toBe(status.INVALID_ARGUMENT)
     expect(ended.details).toContain('request 42')
   })
@@ -290,8 +290,8 @@ describe('a misrouted request', () => {
   it('terminates the Tso stream on a cluster id mismatch', async () => {
     const header = pdpb.RequestHeader.create({ clusterId: 42n })
     const message = pdpb.TsoRequest.encode(pdpb.TsoRequest.create({ header, count: 1 }))
-    const { answers, status: ended } = await served.pd.converse(pdMethods.tso, [message])
-    expect(answers).toEqual([])
+    const { responses, status: ended } = await served.pd.exchange(pdMethods.tso, [message])
+    expect(responses).toEqual([])
     expect(ended.code).toBe(status.FAILED_PRECONDITION)
     expect(ended.details).toContain('got 42')
   })

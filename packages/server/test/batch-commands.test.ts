@@ -3,8 +3,8 @@ import { type RawGetRequest, RawGetResponse } from '@stratakv/proto/kvrpcpb'
 import type { BatchCommandsRequest, BatchCommandsResponse } from '@stratakv/proto/tikvpb'
 import { settled, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { batchCommands } from '../src/edge/batch-commands.ts'
-import { CommandMeter } from '../src/edge/command-meter.ts'
+import { batchCommands } from '../src/service/batch-commands.ts'
+import { CommandMeter } from '../src/service/command-meter.ts'
 
 /** The server side of a stream. The test acts as the client, one message at a time. */
 class ScriptedStream implements RpcStream<BatchCommandsRequest, BatchCommandsResponse> {
@@ -83,14 +83,14 @@ class ScriptedStream implements RpcStream<BatchCommandsRequest, BatchCommandsRes
   }
 
   /** Ids of all responses so far. */
-  get answered(): number[] {
+  get responded(): number[] {
     return this.sent.flatMap(({ requestIds }) => requestIds)
   }
 }
 
 const maxInFlight = 4
 /** A command with this id is rejected immediately. */
-const refusedId = 255
+const rejectedId = 255
 /** The response for this id is large enough to be flushed immediately. */
 const largeId = 456
 
@@ -110,11 +110,11 @@ function open() {
           run({ key }: RawGetRequest) {
             const id = key.length === 1 ? key[0]! : key[0]! + 256
             ran.push(id)
-            if (id === refusedId) throw new RpcStatusError(rpcStatus.invalidArgument, 'another cluster')
-            const answer = RawGetResponse.create({ value: id === largeId ? new Uint8Array(MiB(1)) : key })
-            if (id % 2 === 0) return answer
+            if (id === rejectedId) throw new RpcStatusError(rpcStatus.invalidArgument, 'another cluster')
+            const response = RawGetResponse.create({ value: id === largeId ? new Uint8Array(MiB(1)) : key })
+            if (id % 2 === 0) return response
             return new Promise((resolve, reject) => {
-              waiting.set(id, (failure) => (failure === undefined ? resolve(answer) : reject(failure)))
+              waiting.set(id, (failure) => (failure === undefined ? resolve(response) : reject(failure)))
             })
           },
         },
@@ -143,10 +143,10 @@ describe('BatchCommands', () => {
     const { stream, finish } = open()
     await stream.say(1, 2)
     await stream.say(3)
-    expect(stream.answered).toEqual([2])
+    expect(stream.responded).toEqual([2])
     await finish(3)
     await finish(1)
-    expect(stream.answered).toEqual([2, 3, 1])
+    expect(stream.responded).toEqual([2, 3, 1])
     for (const { requestIds, responses } of stream.sent) {
       for (const [index, { cmd }] of responses.entries()) {
         expect(cmd).toEqual({
@@ -196,7 +196,7 @@ describe('BatchCommands', () => {
     expect(stream.ended).toBe('no')
     await stream.drain()
     expect(ran).toEqual([2, largeId, 4, 6, largeId, 8])
-    expect(stream.answered).toEqual(ran)
+    expect(stream.responded).toEqual(ran)
     expect(stream.ended).toBe('ok')
   })
 
@@ -209,7 +209,7 @@ describe('BatchCommands', () => {
     expect(ran).toEqual([largeId, 2, largeId])
     await stream.drain()
     expect(ran).toEqual([largeId, 2, largeId, 4])
-    expect(stream.answered).toEqual(ran)
+    expect(stream.responded).toEqual(ran)
   })
 
   it('pauses the stream while the client is not reading', async () => {
@@ -233,7 +233,7 @@ describe('BatchCommands', () => {
     expect(sent).toBe(maxInFlight)
     for (const id of [1, 3, 5, 7]) await finish(id)
     // All responses go to the full buffer, and the stream stays paused.
-    expect(stream.answered).toHaveLength(maxInFlight)
+    expect(stream.responded).toHaveLength(maxInFlight)
     expect(stream.isPaused).toBe(true)
     await stream.drain()
     expect(stream.isPaused).toBe(false)
@@ -268,7 +268,7 @@ describe('BatchCommands', () => {
     expect(stream.ended).toBe('no')
     await finish(3)
     expect(stream.ended).toBe('ok')
-    expect(stream.answered).toEqual([1, 3])
+    expect(stream.responded).toEqual([1, 3])
   })
 
   it('ends immediately when the client half-closes with nothing in flight', async () => {
@@ -290,10 +290,10 @@ describe('BatchCommands', () => {
     const { stream, finish } = open()
     await stream.say(1, 3)
     await stream.halfClose()
-    await finish(1, new RpcStatusError(rpcStatus.deadlineExceeded, 'whether the write took effect is unknown'))
+    await finish(1, new RpcStatusError(rpcStatus.deadlineExceeded, 'the outcome of the write is unknown'))
     expect(stream.ended).toBe('no')
     await finish(3)
-    expect([stream.answered, stream.ended]).toEqual([[3], 'ok'])
+    expect([stream.responded, stream.ended]).toEqual([[3], 'ok'])
   })
 
   it('runs no commands and sends no responses once the stream has failed', async () => {
@@ -310,8 +310,8 @@ describe('BatchCommands', () => {
 
   it('skips the rest of a message after a command fails the stream', async () => {
     const { stream, ran } = open()
-    await stream.say(refusedId, 2)
-    expect(ran).toEqual([refusedId])
+    await stream.say(rejectedId, 2)
+    expect(ran).toEqual([rejectedId])
     expect(stream.sent).toEqual([])
   })
 })

@@ -6,8 +6,8 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { composeNode, defaultConfig } from '@stratakv/server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
-import { rawCommands } from '../src/edge/raw-commands.ts'
-import { txnCommands } from '../src/edge/txn-commands.ts'
+import { rawCommands } from '../src/service/raw-commands.ts'
+import { txnCommands } from '../src/service/txn-commands.ts'
 import { bytes } from './support/test-node.ts'
 
 /**
@@ -21,12 +21,12 @@ async function start() {
     { fs: createMemoryDisk({ random }), clock, random, telemetry: noTelemetry() },
     { directory: '/pd', clientUrls: ['http://127.0.0.1:2379'] },
   )
-  const engine = { isBehind: false, refusedCount: 0 }
+  const engine = { isBehind: false, rejectedCount: 0 }
   const admission = {
     ...unlimitedAdmission(),
     admit() {
       if (!engine.isBehind) return 'go' as const
-      engine.refusedCount++
+      engine.rejectedCount++
       return { retryAfterMs: 250 }
     },
   }
@@ -52,7 +52,7 @@ it('the embedded client retries after the backoff that the store requests', asyn
   const began = clock.now()
   const put = node.raw.put('k', 'after')
   await clock.advance(249)
-  expect(engine.refusedCount).toBe(1)
+  expect(engine.rejectedCount).toBe(1)
   engine.isBehind = false
   await clock.settle(put, 100)
   expect(clock.now() - began).toBeGreaterThanOrEqual(250)

@@ -14,7 +14,7 @@ afterEach(async () => {
   for (const directory of directories.splice(0)) await rm(directory, { recursive: true })
 })
 
-const asyncOffer = (...secondaries: string[]) => ({ useAsyncCommit: true, secondaries: secondaries.map(bytes) })
+const asyncCommitFields = (...secondaries: string[]) => ({ useAsyncCommit: true, secondaries: secondaries.map(bytes) })
 
 /** A minimal client. Each of its functions sends one message. */
 function clientOf({ node, store, route: { context } }: ServedTestNode) {
@@ -26,12 +26,12 @@ function clientOf({ node, store, route: { context } }: ServedTestNode) {
         kvrpcpb.Mutation.create({ op: kvrpcpb.Op.Put, key: bytes(key), value: bytes(`${key} by ${startVersion}`) }),
       )
       const primaryLock = bytes(keys[0]!)
-      const answer = await store.call(
+      const response = await store.call(
         tikvMethods.kvPrewrite,
         kvrpcpb.PrewriteRequest.create({ context, mutations, primaryLock, startVersion, lockTtl: 0, ...fields }),
       )
-      expect(answer).toMatchObject({ errors: [], regionError: undefined })
-      return answer
+      expect(response).toMatchObject({ errors: [], regionError: undefined })
+      return response
     },
     get: (key: string, version: Timestamp) =>
       store.call(tikvMethods.kvGet, kvrpcpb.GetRequest.create({ context, key: bytes(key), version })),
@@ -85,7 +85,7 @@ describe('an async commit', () => {
     await using served = await serveTestNode()
     const client = clientOf(served)
     const startTs = await client.timestamp()
-    const { minCommitTs } = await client.prewrite(startTs, ['a', 'b', 'c'], asyncOffer('b', 'c'))
+    const { minCommitTs } = await client.prewrite(startTs, ['a', 'b', 'c'], asyncCommitFields('b', 'c'))
     expect(minCommitTs).toBeGreaterThan(startTs)
     const { lockInfo, action, lockTtl } = await client.status('a', startTs)
     expect([action, lockTtl]).toEqual([kvrpcpb.Action.NoAction, 0])
@@ -99,7 +99,7 @@ describe('an async commit', () => {
     await using served = await serveTestNode()
     const client = clientOf(served)
     const startTs = await client.timestamp()
-    await client.prewrite(startTs, ['a'], asyncOffer('b'))
+    await client.prewrite(startTs, ['a'], asyncCommitFields('b'))
     expect(await client.secondaries(startTs, 'b')).toMatchObject({ locks: [], commitTs: 0n })
     await client.resolve(startTs, 0n)
     const late = kvrpcpb.PrewriteRequest.create({
@@ -107,7 +107,7 @@ describe('an async commit', () => {
       mutations: [kvrpcpb.Mutation.create({ op: kvrpcpb.Op.Put, key: bytes('b') })],
       primaryLock: bytes('a'),
       startVersion: startTs,
-      ...asyncOffer(),
+      ...asyncCommitFields(),
     })
     const { errors } = await served.store.call(tikvMethods.kvPrewrite, late)
     expect(errors[0]!.conflict).toBeDefined()
@@ -124,7 +124,7 @@ describe('an async commit', () => {
       await using served = await serveTestNode({}, { dataDir })
       const client = clientOf(served)
       startTs = await client.timestamp()
-      ;({ minCommitTs } = await client.prewrite(startTs, ['a', 'b'], asyncOffer('b')))
+      ;({ minCommitTs } = await client.prewrite(startTs, ['a', 'b'], asyncCommitFields('b')))
       readTs = await client.timestamp()
       expect(await client.get('z', readTs)).toMatchObject({ notFound: true })
     }

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { CallRefusedError, createClient, UndeterminedError } from '@stratakv/client'
+import { CallRejectedError, createClient, UndeterminedError } from '@stratakv/client'
 import { type RawClientFixture, rawClientCases } from '@stratakv/client/compliance'
 import { connect } from '@stratakv/client/grpc'
 import {
@@ -20,7 +20,7 @@ import { openPlacementDriver } from '@stratakv/pd-scheduler'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { composeNode, defaultConfig } from '@stratakv/server'
 import { describe, expect, it } from 'vitest'
-import { tikvService } from '../src/edge/tikv-service.ts'
+import { tikvService } from '../src/service/tikv-service.ts'
 import { serveTestNode } from './support/test-node.ts'
 
 const clock = systemClock()
@@ -109,7 +109,7 @@ describe('raw client over gRPC: an oversized write', () => {
     const others = Array.from({ length: 50 }, (_, index) => client.raw.put(`other-${index}`, 'v'))
     await Promise.all(others)
     expect(await huge).toBeInstanceOf(UndeterminedError)
-    expect(((await huge) as UndeterminedError).cause).toBeInstanceOf(CallRefusedError)
+    expect(((await huge) as UndeterminedError).cause).toBeInstanceOf(CallRejectedError)
     expect(await client.raw.get('huge')).toBe(undefined)
     expect(await client.raw.get('other-49')).toBeDefined()
   })

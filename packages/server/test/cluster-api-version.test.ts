@@ -1,7 +1,7 @@
 import { createMemoryClusterRecords, createMemoryEngine } from '@stratakv/memory'
 import { storeIdentKey } from '@stratakv/raftstore'
 import { expect, it } from 'vitest'
-import { ClusterApiVersionError, claimClusterApiVersion, tellClusterApiVersion } from '../src/cluster-api-version.ts'
+import { ClusterApiVersionError, claimClusterApiVersion, publishClusterApiVersion } from '../src/cluster-api-version.ts'
 
 const newStore = createMemoryEngine
 
@@ -9,9 +9,9 @@ it("a new store must use the cluster's API version", async () => {
   const records = createMemoryClusterRecords()
   await claimClusterApiVersion(newStore(), records, 'V2')
   await claimClusterApiVersion(newStore(), records, 'V2')
-  const refused = claimClusterApiVersion(newStore(), records, 'V1')
-  await expect(refused).rejects.toThrow(ClusterApiVersionError)
-  await expect(refused).rejects.toThrow('the cluster uses API version V2, but this store is configured for V1')
+  const rejected = claimClusterApiVersion(newStore(), records, 'V1')
+  await expect(rejected).rejects.toThrow(ClusterApiVersionError)
+  await expect(rejected).rejects.toThrow('the cluster uses API version V2, but this store is configured for V1')
 })
 
 it('existing stores can be reconfigured one at a time, and new stores must match', async () => {
@@ -20,7 +20,7 @@ it('existing stores can be reconfigured one at a time, and new stores must match
   const member = createMemoryEngine()
   await member.write([{ type: 'put', cf: 'default', key: storeIdentKey, value: Uint8Array.of(1) }], { sync: true })
   await claimClusterApiVersion(member, records, 'V2')
-  await tellClusterApiVersion(records, 'V2')
+  await publishClusterApiVersion(records, 'V2')
   await claimClusterApiVersion(newStore(), records, 'V2')
   await expect(claimClusterApiVersion(newStore(), records, 'V1')).rejects.toThrow(ClusterApiVersionError)
 })

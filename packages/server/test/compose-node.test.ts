@@ -22,10 +22,10 @@ import {
   prometheusTelemetry,
 } from '@stratakv/server'
 import { type SimulatedClock, seededRandom, settled, simulatedClock } from '@stratakv/testkit'
-import { createTwinChecksum } from '@stratakv/wasm'
+import { createReferenceChecksum } from '@stratakv/wasm'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { rawCommands } from '../src/edge/raw-commands.ts'
-import { txnCommands } from '../src/edge/txn-commands.ts'
+import { rawCommands } from '../src/service/raw-commands.ts'
+import { txnCommands } from '../src/service/txn-commands.ts'
 import { bytes } from './support/test-node.ts'
 
 let clock: SimulatedClock
@@ -85,15 +85,15 @@ const prewriteRequest = (key: string, fields: Partial<kvrpcpb.PrewriteRequest> =
   })
 
 /** No error in these tests may be reported as an internal error. */
-const unreported = (error: unknown) => expect(error).toBeUndefined()
+const expectNoInternalError = (error: unknown) => expect(error).toBeUndefined()
 
 describe('composeNode', () => {
   it('uses every provided part', async () => {
-    const asked = new Set<string>()
+    const requested = new Set<string>()
     const watched = <T extends object>(name: string, part: T): T =>
       new Proxy(part, {
         get(target, member) {
-          asked.add(name)
+          requested.add(name)
           const value = Reflect.get(target, member) as unknown
           return typeof value === 'function' ? value.bind(target) : value
         },
@@ -104,23 +104,23 @@ describe('composeNode', () => {
       telemetry: watched('telemetry', prometheusTelemetry({ clock }, { processMetrics: false })),
       apiVersion: watched('apiVersion', apiVersion),
       admission: watched('admission', unlimitedAdmission()),
-      checksum: watched('checksum', createTwinChecksum()),
+      checksum: watched('checksum', createReferenceChecksum()),
       diskSpace: async () => {
-        asked.add('diskSpace')
+        requested.add('diskSpace')
         return { capacityBytes: 1e9, availableBytes: 1e9 }
       },
     })
     const kv = { regionId: context.regionId }
     await storage.raw.put({ context: { kv }, key: bytes('k'), value: bytes('v') })
     await storage.raw.checksum({ context: { kv }, ranges: [{ start: bytes('a'), end: bytes('z') }] })
-    expect([...asked].sort()).toEqual(['admission', 'apiVersion', 'checksum', 'diskSpace', 'engine', 'telemetry'])
+    expect([...requested].sort()).toEqual(['admission', 'apiVersion', 'checksum', 'diskSpace', 'engine', 'telemetry'])
   })
 
   it('periodically reports the store, its region and its disk space to PD', async () => {
-    const heard: string[] = []
+    const received: string[] = []
     const listening: PlacementDriver = new Proxy(placementDriver as PlacementDriver, {
       get(target, member) {
-        if (member === 'storeHeartbeat') heard.push('store')
+        if (member === 'storeHeartbeat') received.push('store')
         if (member === 'openRegionHeartbeats') return listen
         const value = Reflect.get(target, member) as unknown
         return typeof value === 'function' ? value.bind(target) : value
@@ -129,16 +129,16 @@ describe('composeNode', () => {
     const listen: PlacementDriver['openRegionHeartbeats'] = (storeId, onOperator) => {
       const stream = placementDriver.openRegionHeartbeats(storeId, onOperator)
       const report = (heartbeat: RegionHeartbeat) => {
-        heard.push('region')
+        received.push('region')
         return stream.report(heartbeat)
       }
       return { report, close: () => stream.close() }
     }
     const composed = await compose({ placementDriver: listening })
-    expect(heard).toEqual(['region', 'store'])
+    expect(received).toEqual(['region', 'store'])
     await clock.advance(60_000)
-    expect(heard.filter((name) => name === 'store')).toHaveLength(7)
-    expect(heard.filter((name) => name === 'region')).toHaveLength(2)
+    expect(received.filter((name) => name === 'store')).toHaveLength(7)
+    expect(received.filter((name) => name === 'region')).toHaveLength(2)
     await composed.announce({ address: 'db1:20160', statusAddress: 'db1:20180' })
     expect(await placementDriver.store(composed.storeId)).toMatchObject({
       address: 'db1:20160',
@@ -148,7 +148,7 @@ describe('composeNode', () => {
     await composed.close()
     await clock.advance(60_000)
     // The last heartbeat marks the store as busy, so that it gets no more leaders.
-    expect(heard.slice(9)).toEqual(['store'])
+    expect(received.slice(9)).toEqual(['store'])
   })
 
   it('rejects a durable engine without a durable log', async () => {
@@ -185,19 +185,19 @@ describe('composeNode', () => {
     const engine = createMemoryEngine()
     const broken: PlacementDriver = new Proxy(placementDriver as PlacementDriver, {
       get(target, member) {
-        if (member === 'storeHeartbeat') return () => Promise.reject(new Error('no answer'))
+        if (member === 'storeHeartbeat') return () => Promise.reject(new Error('no response'))
         const value = Reflect.get(target, member) as unknown
         return typeof value === 'function' ? value.bind(target) : value
       },
     })
-    await expect(compose({ engine, placementDriver: broken })).rejects.toThrow('no answer')
+    await expect(compose({ engine, placementDriver: broken })).rejects.toThrow('no response')
     await expect(engine.write([], { sync: true })).rejects.toBeInstanceOf(ClosedError)
   })
 
   it('finishes accepted commands before closing, and fails later ones with the message that clients retry on', async () => {
     const { logEngine, hold } = heldLog()
     const composed = await compose({ logEngine })
-    const raw = rawCommands(composed.storage.raw, unreported)
+    const raw = rawCommands(composed.storage.raw, expectNoInternalError)
     const letGo = hold()
     const put = kvrpcpb.RawPutRequest.create({ context, key: bytes('k'), value: bytes('v') })
     const running = raw.rawPut(put)
@@ -214,7 +214,7 @@ describe('composeNode', () => {
 describe('max_execution_duration_ms', () => {
   it('fails a command that waits too long for its latches with server_is_busy, without affecting the earlier one', async () => {
     const { logEngine, hold } = heldLog()
-    const txn = txnCommands((await compose({ logEngine })).storage, unreported)
+    const txn = txnCommands((await compose({ logEngine })).storage, expectNoInternalError)
     const letGo = hold()
     const first = txn.kvPrewrite(prewriteRequest('k'))
     await settled()
@@ -222,12 +222,12 @@ describe('max_execution_duration_ms', () => {
       prewriteRequest('k', { startVersion: 11n, context: { ...context, maxExecutionDurationMs: 100 } }),
     )
     await clock.advance(99)
-    let isAnswered = false
+    let hasResponded = false
     void Promise.resolve(second).then(() => {
-      isAnswered = true
+      hasResponded = true
     })
     await settled()
-    expect(isAnswered).toBe(false)
+    expect(hasResponded).toBe(false)
     await clock.advance(1)
     expect((await second).regionError?.serverIsBusy?.reason).toBe('deadline is exceeded')
     letGo()

@@ -23,7 +23,7 @@ function wholeFile(dotted: boolean): string {
 
 export const configFileTarget: FuzzTarget<CheckedConfig> = {
   name: 'server/config-file',
-  refusals: [ConfigFileError, ConfigValueError, ConfigValuesError],
+  expectedErrors: [ConfigFileError, ConfigValueError, ConfigValuesError],
   maxInputBytes: 4096,
   seeds: () => [
     bytes(wholeFile(true)),
@@ -52,7 +52,7 @@ interface Quantities {
 
 export const quantitiesTarget: FuzzTarget<Quantities> = {
   name: 'server/quantities',
-  refusals: [],
+  expectedErrors: [],
   seeds: () => ['8MiB', '1.5 GB', '0', '17', '1d2h3m4.5s', '100ms', '9'.repeat(400).concat('s')].map(bytes),
   maxInputBytes: 600,
   decode: (input) => ({ size: parseSize(text(input)), duration: parseDuration(text(input)) }),
@@ -67,7 +67,7 @@ export const quantitiesTarget: FuzzTarget<Quantities> = {
 
 export const addressTarget: FuzzTarget<unknown> = {
   name: 'server/addresses',
-  refusals: [],
+  expectedErrors: [],
   maxInputBytes: 300,
   seeds: () =>
     ['127.0.0.1:20160', '[::1]:2379', 'host.name:65535', '/pd/api/v1/stores?state=0', '//', '/a%2Fb'].map(bytes),

@@ -19,173 +19,173 @@ const check = (key: string, value: unknown): CheckedConfig => checkConfig(new Ma
 /** One key of each type, with the values that it accepts (file form, parsed form) and rejects. */
 const kinds: Record<
   string,
-  { key: ConfigKeyName; takes: readonly [given: unknown, inside: unknown][]; refuses: readonly unknown[] }
+  { key: ConfigKeyName; accepts: readonly [given: unknown, inside: unknown][]; rejects: readonly unknown[] }
 > = {
   'a path': {
     key: 'storage.data-dir',
-    takes: [['/var/lib/x', '/var/lib/x']],
-    refuses: ['', 5, true, ['a']],
+    accepts: [['/var/lib/x', '/var/lib/x']],
+    rejects: ['', 5, true, ['a']],
   },
   'a path that may be empty': {
     key: 'log.file.filename',
-    takes: [
+    accepts: [
       ['', ''],
       ['/var/log/tikv.log', '/var/log/tikv.log'],
     ],
-    refuses: [5, true, ['a']],
+    rejects: [5, true, ['a']],
   },
   'a limit that may be auto': {
     key: 'schedule.leader-schedule-limit',
-    takes: [
+    accepts: [
       ['auto', 'auto'],
       [4, 4],
       [0, 0],
     ],
-    refuses: [-1, 1.5, 'none', true],
+    rejects: [-1, 1.5, 'none', true],
   },
   'an address': {
     key: 'server.addr',
-    takes: [
+    accepts: [
       ['0.0.0.0:0', '0.0.0.0:0'],
       ['db1.example:65535', 'db1.example:65535'],
       ['[::1]:20160', '[::1]:20160'],
     ],
-    refuses: ['', 'localhost', ':1', '1.2.3.4:65536', 'http://a:1', '::1:20160', 'a b:1', 20160],
+    rejects: ['', 'localhost', ':1', '1.2.3.4:65536', 'http://a:1', '::1:20160', 'a b:1', 20160],
   },
   'an address that may be empty': {
     key: 'server.status-addr',
-    takes: [['', '']],
-    refuses: ['nowhere', 0, false],
+    accepts: [['', '']],
+    rejects: ['nowhere', 0, false],
   },
   'a string enum': {
     key: 'log.level',
-    takes: [['debug', 'debug']],
-    refuses: ['DEBUG', 'trace', '', 1],
+    accepts: [['debug', 'debug']],
+    rejects: ['DEBUG', 'trace', '', 1],
   },
   'a numeric enum': {
     key: 'storage.api-version',
-    takes: [[1, 1]],
-    refuses: [3, '1', 0],
+    accepts: [[1, 1]],
+    rejects: [3, '1', 0],
   },
-  'a whole number': {
+  'an integer': {
     key: 'server.grpc-concurrent-stream',
-    takes: [
+    accepts: [
       [1, 1],
       [65_535, 65_535],
     ],
-    refuses: [0, 65_536, 1.5, Number.NaN, '1024', true],
+    rejects: [0, 65_536, 1.5, Number.NaN, '1024', true],
   },
   'a switch': {
     key: 'gc.enable',
-    takes: [
+    accepts: [
       [true, true],
       [false, false],
     ],
-    refuses: ['true', 1, ''],
+    rejects: ['true', 1, ''],
   },
   'a fraction': {
     key: 'schedule.low-space-ratio',
-    takes: [
+    accepts: [
       [0, 0],
       [0.8, 0.8],
       [1, 1],
     ],
-    refuses: [-0.1, 1.1, Number.NaN, '0.8'],
+    rejects: [-0.1, 1.1, Number.NaN, '0.8'],
   },
   'a list of addresses': {
     key: 'pd.endpoints',
-    takes: [
+    accepts: [
       [[], []],
       [
         ['pd1:2379', '[::1]:2379'],
         ['pd1:2379', '[::1]:2379'],
       ],
     ],
-    refuses: ['pd1:2379', [1], ['pd1'], ['http://pd1:2379']],
+    rejects: ['pd1:2379', [1], ['pd1'], ['http://pd1:2379']],
   },
   'a list of names': {
     key: 'security.cert-allowed-cn',
-    takes: [
+    accepts: [
       [[], []],
       [
         ['tidb', 'backup'],
         ['tidb', 'backup'],
       ],
     ],
-    refuses: ['tidb', [''], [1], {}, true],
+    rejects: ['tidb', [''], [1], {}, true],
   },
   'a list of host names': {
     key: 'dashboard.host-names',
-    takes: [
+    accepts: [
       [[], []],
       [
         ['tikv.example.com', 'db1'],
         ['tikv.example.com', 'db1'],
       ],
     ],
-    refuses: ['db1', ['db1:20180'], ['http://db1'], ['DB1'], [''], [1]],
+    rejects: ['db1', ['db1:20180'], ['http://db1'], ['DB1'], [''], [1]],
   },
   'a secret': {
     key: 'dashboard.token',
-    takes: [
+    accepts: [
       ['', ''],
       ['0123456789-abcde', '0123456789-abcde'],
     ],
-    refuses: ['0123456789-abcd', '0123456789 abcdef', 1_234_567_890_123_456],
+    rejects: ['0123456789-abcd', '0123456789 abcdef', 1_234_567_890_123_456],
   },
   labels: {
     key: 'server.labels',
-    takes: [
+    accepts: [
       [{}, {}],
       [
         { zone: 'a', 'topology.kubernetes.io/zone': 'eu-1_b' },
         { zone: 'a', 'topology.kubernetes.io/zone': 'eu-1_b' },
       ],
     ],
-    refuses: [['zone'], 'zone=a', { zone: 1 }, { zone: '' }, { zone: 'a b' }, { '-zone': 'a' }],
+    rejects: [['zone'], 'zone=a', { zone: 1 }, { zone: '' }, { zone: 'a b' }, { '-zone': 'a' }],
   },
   'a size': {
     key: 'raftstore.raft-entry-max-size',
-    takes: [
+    accepts: [
       ['8MiB', 8 * 1024 ** 2],
       ['8MB', 8 * 1024 ** 2],
       [' 1.5 KiB ', 1536],
       ['2048', 2048],
       [4096, 4096],
     ],
-    refuses: ['1B', '65MiB', '-8MiB', '8 miles', '', 'MiB', 1e30, 2000.5, true],
+    rejects: ['1B', '65MiB', '-8MiB', '8 miles', '', 'MiB', 1e30, 2000.5, true],
   },
   'a duration': {
     key: 'raftstore.pd-heartbeat-tick-interval',
-    takes: [
+    accepts: [
       ['1s', 1000],
       ['1h30m', 5_400_000],
       ['1m500ms', 60_500],
       ['1.5s', 1500],
       ['2d', 172_800_000],
     ],
-    refuses: ['999ms', '', '5', 5000, '-1s', '1 minute', '30m1h'],
+    rejects: ['999ms', '', '5', 5000, '-1s', '1 minute', '30m1h'],
   },
   'a duration that may be a number of milliseconds': {
     key: 'pessimistic-txn.wait-for-lock-timeout',
-    takes: [
+    accepts: [
       ['1s', 1000],
       [50, 50],
     ],
-    refuses: [0, -5, 1.5, '0s', '50', true],
+    rejects: [0, -5, 1.5, '0s', '50', true],
   },
 }
 
 describe('configuration values', () => {
-  for (const [kind, { key, takes, refuses }] of Object.entries(kinds)) {
-    for (const [given, inside] of takes) {
+  for (const [kind, { key, accepts, rejects }] of Object.entries(kinds)) {
+    for (const [given, inside] of accepts) {
       it(`${kind} accepts ${JSON.stringify(given)}`, () => {
         expect(check(key, given)).toEqual({ config: { ...defaultConfig(), [key]: inside }, unknownKeys: [] })
       })
     }
-    for (const given of refuses) {
+    for (const given of rejects) {
       it(`${kind} rejects ${typeof given} ${JSON.stringify(given)}, naming key, value and the expected values`, () => {
-        const refusal = (() => {
+        const rejection = (() => {
           try {
             check(key, given)
           } catch (error) {
@@ -193,11 +193,11 @@ describe('configuration values', () => {
           }
           return undefined
         })()
-        expect(refusal).toBeInstanceOf(ConfigValueError)
-        const { message, key: named, got, takes: wanted } = refusal as ConfigValueError
+        expect(rejection).toBeInstanceOf(ConfigValueError)
+        const { message, key: named, got, expected } = rejection as ConfigValueError
         expect(named).toBe(key)
-        expect(message).toBe(`configuration key ${key} takes ${wanted}, but is ${got}`)
-        expect(wanted).not.toBe('')
+        expect(message).toBe(`invalid value ${got} for configuration key ${key}: expected ${expected}`)
+        expect(expected).not.toBe('')
       })
     }
   }
@@ -225,7 +225,7 @@ describe('configuration values', () => {
     expect(() => completeConfig({ 'pd.endpoints': ['10.0.0.256:2379'] })).toThrow(ConfigValueError)
     expect(() => completeConfig({ 'raftstore.raft-entry-max-size': 1.5 })).toThrow(/raftstore.raft-entry-max-size/)
     expect(() => completeConfig({ 'raftstore.pd-heartbeat-tick-interval': 1000.5 })).toThrow(/milliseconds/)
-    expect(() => completeConfig({ 'server.address': '127.0.0.1:0' } as object)).toThrow(/server\.addr is/)
+    expect(() => completeConfig({ 'server.address': '127.0.0.1:0' } as object)).toThrow(/did you mean server\.addr\?/)
     expect(completeConfig({ 'storage.data-dir': undefined } as never)).toEqual(defaultConfig())
   })
 
@@ -234,7 +234,7 @@ describe('configuration values', () => {
       ['storage.engine', 'stone'],
       ['server.addr', 'nonsense'],
     ])
-    expect(() => checkConfig(values)).toThrow(/storage\.engine takes .*\n.*server\.addr takes/)
+    expect(() => checkConfig(values)).toThrow(/storage\.engine: expected .*\n.*server\.addr: expected/)
   })
 })
 
@@ -297,7 +297,7 @@ deep = 1
   })
 
   it('is rejected with file, line and column on a syntax error', () => {
-    const refusal = (() => {
+    const rejection = (() => {
       try {
         readToml('/etc/node.toml', '[storage]\nreserve-space = \n')
       } catch (error) {
@@ -305,8 +305,8 @@ deep = 1
       }
       return undefined
     })()
-    expect(refusal).toBeInstanceOf(ConfigFileError)
-    expect(String(refusal)).toMatch(/\/etc\/node\.toml: line 2, column \d+/)
+    expect(rejection).toBeInstanceOf(ConfigFileError)
+    expect(String(rejection)).toMatch(/\/etc\/node\.toml: line 2, column \d+/)
   })
 
   it('is rejected when a key is duplicated', () => {
@@ -314,7 +314,7 @@ deep = 1
   })
 
   it('is rejected when a value is a table', () => {
-    expect(() => checkConfig(readToml('node.toml', '[server.addr]\nhost = "a"'))).toThrow(/server\.addr takes/)
+    expect(() => checkConfig(readToml('node.toml', '[server.addr]\nhost = "a"'))).toThrow(/server\.addr: expected/)
   })
 
   it('may be empty', () => {

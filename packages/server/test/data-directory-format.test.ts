@@ -81,20 +81,20 @@ describe('the marker', () => {
     for (let bit = 0; bit < line.length * 8; bit++) {
       const flipped = line.slice()
       flipped[bit >> 3]! ^= 1 << (bit & 7)
-      expect(decodeMarker(flipped).kind, `bit ${bit}`).toBe('damaged')
+      expect(decodeMarker(flipped).kind, `bit ${bit}`).toBe('corrupted')
     }
     for (let length = 0; length < line.length; length++) {
-      expect(decodeMarker(line.subarray(0, length)).kind, `length ${length}`).toBe('damaged')
+      expect(decodeMarker(line.subarray(0, length)).kind, `length ${length}`).toBe('corrupted')
     }
   })
 
   it('never decodes as a different marker, whatever the bytes', () => {
-    const dice = seededRandom(5)
+    const faultOptions = seededRandom(5)
     const line = bytes(golden[2])
     for (let round = 0; round < 20_000; round++) {
-      const mutated = line.slice(0, dice.uint32() % (line.length + 1))
-      for (let flips = 1 + (dice.uint32() % 4); flips > 0 && mutated.length > 0; flips--) {
-        mutated[dice.uint32() % mutated.length] = dice.uint32()
+      const mutated = line.slice(0, faultOptions.uint32() % (line.length + 1))
+      for (let flips = 1 + (faultOptions.uint32() % 4); flips > 0 && mutated.length > 0; flips--) {
+        mutated[faultOptions.uint32() % mutated.length] = faultOptions.uint32()
       }
       const reading = decodeMarker(mutated)
       if (reading.kind === 'marker') expect(reading.marker).toEqual(markers[2])
@@ -128,11 +128,17 @@ describe('a directory of an older format', () => {
 
   it('is upgraded when opened, with a log message', async () => {
     const { disk, clusterId } = await oldDirectory()
-    const said: [string, LogFields | undefined][] = []
-    const directory = await open(disk, { ...silentLogger(), info: (message, fields) => said.push([message, fields]) })
-    expect(said).toHaveLength(2)
-    expect(said[0]).toMatchObject([/older versions will no longer open it/, { directory: '/srv/node', from: 1, to: 2 }])
-    expect(said[1]).toMatchObject([/older versions will no longer open it/, { directory: '/srv/node', from: 2, to: 3 }])
+    const logged: [string, LogFields | undefined][] = []
+    const directory = await open(disk, { ...silentLogger(), info: (message, fields) => logged.push([message, fields]) })
+    expect(logged).toHaveLength(2)
+    expect(logged[0]).toMatchObject([
+      /older versions will no longer open it/,
+      { directory: '/srv/node', from: 1, to: 2 },
+    ])
+    expect(logged[1]).toMatchObject([
+      /older versions will no longer open it/,
+      { directory: '/srv/node', from: 2, to: 3 },
+    ])
     await directory.claim(clusterId, parts)
     await directory.release()
     expect(await readMarker(disk, '/srv/node')).toEqual({
@@ -144,16 +150,16 @@ describe('a directory of an older format', () => {
   it('has the old or the new format after a power failure at any point, and the next start completes the upgrade', async () => {
     const { disk, clusterId } = await oldDirectory()
     const cuts: MemoryDisk[] = []
-    const dice = seededRandom(12)
+    const faultOptions = seededRandom(12)
     disk.onSync(() => {
-      for (let cut = 0; cut < 20; cut++) cuts.push(disk.clonePowerCut(dice))
+      for (let cut = 0; cut < 20; cut++) cuts.push(disk.clonePowerCut(faultOptions))
     })
     const directory = await open(disk)
     await disk.createDirectory('/srv/node/raft-engine')
     await put(disk, '/srv/node/raft-engine/file', 'a log')
     await disk.syncDirectory('/srv/node')
     await directory.claim(clusterId, parts)
-    for (let cut = 0; cut < 20; cut++) cuts.push(disk.clonePowerCut(dice))
+    for (let cut = 0; cut < 20; cut++) cuts.push(disk.clonePowerCut(faultOptions))
     await directory.release()
     const seen = new Set<string>()
     for (const cut of cuts) {
@@ -192,7 +198,7 @@ describe('a directory of an older format', () => {
           engine: 'level',
           clusterId: node.clusterId,
           parts,
-          createdBy: before.kind === 'marker' ? before.marker.createdBy : 'damaged',
+          createdBy: before.kind === 'marker' ? before.marker.createdBy : 'corrupted',
           lastOpenedBy: productVersion,
         },
       })
@@ -237,9 +243,9 @@ describe('upgrade steps', () => {
     await put(disk, '/node/STRATAKV', golden[2])
     await put(disk, '/node/a', 'content')
     const cuts: MemoryDisk[] = []
-    const dice = seededRandom(13)
+    const faultOptions = seededRandom(13)
     disk.onSync(() => {
-      for (let cut = 0; cut < 20; cut++) cuts.push(disk.clonePowerCut(dice))
+      for (let cut = 0; cut < 20; cut++) cuts.push(disk.clonePowerCut(faultOptions))
     })
     const upgrade = (fs: MemoryDisk, marker: Marker) =>
       upgradeDirectory({ fs, logger: silentLogger() }, '/node', marker, steps)

@@ -6,7 +6,7 @@ const bytes = (text: string) => new TextEncoder().encode(text)
 
 export const markerTarget: FuzzTarget<MarkerReading> = {
   name: 'server/marker',
-  refusals: [],
+  expectedErrors: [],
   maxInputBytes: 4096,
   seeds: () => [
     bytes('{"product":"stratakv","format":1,"engine":"level"}\n'),

@@ -7,7 +7,6 @@ import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { MetadataCorruptionError } from '@stratakv/pd-scheduler'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import {
-  DamagedMarkerError,
   DataDirectoryClusterError,
   DataDirectoryIncompleteError,
   DataDirectoryInUseError,
@@ -15,6 +14,7 @@ import {
   EngineMismatchError,
   ForeignDataDirectoryError,
   type Logger,
+  MarkerCorruptionError,
   StorageNode,
   silentLogger,
 } from '@stratakv/server'
@@ -60,9 +60,9 @@ describe('openDataDirectory', () => {
   it('completes a start that was interrupted at any point', async () => {
     const disk = newDisk()
     const cuts: MemoryDisk[] = []
-    const dice = seededRandom(11)
+    const faultOptions = seededRandom(11)
     disk.onSync(() => {
-      for (let cut = 0; cut < 5; cut++) cuts.push(disk.clonePowerCut(dice))
+      for (let cut = 0; cut < 5; cut++) cuts.push(disk.clonePowerCut(faultOptions))
     })
     await (await openOn(disk, '/srv/node')).release()
     expect(cuts.length).toBeGreaterThan(15)
@@ -76,10 +76,10 @@ describe('openDataDirectory', () => {
   it('allows only one holder at a time', async () => {
     const disk = newDisk()
     const first = await openOn(disk, '/node')
-    const refusal = await failure(openOn(disk, '/node'))
-    expect(refusal).toBeInstanceOf(DataDirectoryInUseError)
-    expect(String(refusal)).toContain('/node is in use by')
-    expect(String(refusal)).toContain('storage.data-dir')
+    const rejection = await failure(openOn(disk, '/node'))
+    expect(rejection).toBeInstanceOf(DataDirectoryInUseError)
+    expect(String(rejection)).toContain('/node is in use by')
+    expect(String(rejection)).toContain('storage.data-dir')
     await first.release()
     await (await openOn(disk, '/node')).release()
   })
@@ -87,7 +87,7 @@ describe('openDataDirectory', () => {
   /** Appends the checksum trailer of formats 2 and later. */
   const sealed = (fields: string) => `${fields},"crc32":"${crc32(fields).toString(16).padStart(8, '0')}"}\n`
 
-  const refused: Record<string, [marker: string, error: new (...parts: never[]) => Error, says: RegExp]> = {
+  const rejected: Record<string, [marker: string, error: new (...parts: never[]) => Error, message: RegExp]> = {
     'of a newer format': [
       sealed('{"product":"stratakv","format":4,"lastOpenedBy":"9.1.0"'),
       DataDirectoryTooNewError,
@@ -100,7 +100,7 @@ describe('openDataDirectory', () => {
     ],
     'of a newer format without its checksum': [
       '{"product":"stratakv","format":3,"engine":"level"}',
-      DamagedMarkerError,
+      MarkerCorruptionError,
       /its checksum is missing/,
     ],
     'of another engine': [
@@ -110,24 +110,24 @@ describe('openDataDirectory', () => {
     ],
     'of another product': ['{"product":"tikv","format":1}', ForeignDataDirectoryError, /not written by StrataKV/],
     'that is null': ['null', ForeignDataDirectoryError, /not written by StrataKV/],
-    'that is empty': ['', DamagedMarkerError, /\/node\/STRATAKV is corrupted/],
+    'that is empty': ['', MarkerCorruptionError, /\/node\/STRATAKV is corrupted/],
     'that is truncated': [
       '{"product":"strat',
-      DamagedMarkerError,
+      MarkerCorruptionError,
       /stratakv doctor --repair.*replace the file with this line: \{"product":"stratakv","format":3,"engine":"level",.*\}$/,
     ],
-    'without a format': ['{"product":"stratakv","engine":"level"}', DamagedMarkerError, /Restore it from a backup/],
-    'without an engine': ['{"product":"stratakv","format":1}', DamagedMarkerError, /Restore it from a backup/],
+    'without a format': ['{"product":"stratakv","engine":"level"}', MarkerCorruptionError, /Restore it from a backup/],
+    'without an engine': ['{"product":"stratakv","format":1}', MarkerCorruptionError, /Restore it from a backup/],
   }
-  for (const [name, [marker, error, says]] of Object.entries(refused)) {
+  for (const [name, [marker, error, message]] of Object.entries(rejected)) {
     it(`rejects a marker ${name}, changes nothing and holds no lock`, async () => {
       const disk = newDisk()
       await (await openOn(disk, '/node')).release()
       await write(disk, '/node/STRATAKV', marker)
       for (let attempt = 0; attempt < 2; attempt++) {
-        const refusal = await failure(openOn(disk, '/node'))
-        expect(refusal).toBeInstanceOf(error)
-        expect(String(refusal)).toMatch(says)
+        const rejection = await failure(openOn(disk, '/node'))
+        expect(rejection).toBeInstanceOf(error)
+        expect(String(rejection)).toMatch(message)
       }
       const file = await disk.open('/node/STRATAKV', 'read')
       expect(await file.sizeBytes()).toBe(marker.length)
@@ -142,9 +142,9 @@ describe('openDataDirectory', () => {
     const disk = newDisk()
     await disk.createDirectory('/home')
     await write(disk, '/home/letter.txt', 'dear')
-    const refusal = await failure(openOn(disk, '/home'))
-    expect(refusal).toBeInstanceOf(ForeignDataDirectoryError)
-    expect(String(refusal)).toContain('letter.txt')
+    const rejection = await failure(openOn(disk, '/home'))
+    expect(rejection).toBeInstanceOf(ForeignDataDirectoryError)
+    expect(String(rejection)).toContain('letter.txt')
     expect(await disk.stat('/home/STRATAKV')).toBeUndefined()
   })
 
@@ -188,11 +188,15 @@ describe('a node on a real directory', () => {
   /**
    * Checks that opening fails twice in the same way (nothing stays locked), and that all data is intact after `repair`.
    */
-  async function refuses(error: new (...parts: never[]) => Error, says: RegExp, repair: () => Promise<unknown>) {
+  async function expectRejected(
+    error: new (...parts: never[]) => Error,
+    message: RegExp,
+    repair: () => Promise<unknown>,
+  ) {
     for (let attempt = 0; attempt < 2; attempt++) {
-      const refusal = await failure(StorageNode.open({ dataDir }))
-      expect(refusal).toBeInstanceOf(error)
-      expect(String(refusal)).toMatch(says)
+      const rejection = await failure(StorageNode.open({ dataDir }))
+      expect(rejection).toBeInstanceOf(error)
+      expect(String(rejection)).toMatch(message)
     }
     await repair()
     await using node = await StorageNode.open({ dataDir })
@@ -219,7 +223,7 @@ describe('a node on a real directory', () => {
     await nodeWith(other, 'theirs')
     await rename(join(dataDir, 'pd'), join(parent, 'pd'))
     await rename(join(other, 'pd'), join(dataDir, 'pd'))
-    await refuses(
+    await expectRejected(
       DataDirectoryClusterError,
       /belongs to cluster \d+, but its pd\/ belongs to cluster \d+/,
       async () => {
@@ -232,7 +236,7 @@ describe('a node on a real directory', () => {
   it('fails to open when pd/ is missing', async () => {
     await nodeWith(dataDir, 'safe')
     await rename(join(dataDir, 'pd'), join(parent, 'pd'))
-    await refuses(DataDirectoryIncompleteError, /belongs to cluster \d+, but .*\/pd is missing/, async () => {
+    await expectRejected(DataDirectoryIncompleteError, /belongs to cluster \d+, but .*\/pd is missing/, async () => {
       await rename(join(parent, 'pd'), join(dataDir, 'pd'))
     })
   })
@@ -240,7 +244,7 @@ describe('a node on a real directory', () => {
   it('fails to open when kv/ is missing, and explains how to start over', async () => {
     await nodeWith(dataDir, 'safe')
     await rename(join(dataDir, 'kv'), join(parent, 'kv'))
-    await refuses(DataDirectoryIncompleteError, /\/kv is missing.*start with an empty directory/, async () => {
+    await expectRejected(DataDirectoryIncompleteError, /\/kv is missing.*start with an empty directory/, async () => {
       await rename(join(parent, 'kv'), join(dataDir, 'kv'))
     })
   })
@@ -249,10 +253,10 @@ describe('a node on a real directory', () => {
     await nodeWith(dataDir, 'safe')
     const path = join(dataDir, 'pd', 'metadata.log')
     const whole = await readFile(path)
-    const damaged = Buffer.from(whole)
-    damaged[40]! ^= 0xff
-    await writeFile(path, damaged)
-    await refuses(MetadataCorruptionError, /pd\/metadata\.log is damaged at byte \d+.*Restore the file/s, () =>
+    const corrupted = Buffer.from(whole)
+    corrupted[40]! ^= 0xff
+    await writeFile(path, corrupted)
+    await expectRejected(MetadataCorruptionError, /pd\/metadata\.log is corrupted at byte \d+.*Restore the file/s, () =>
       writeFile(path, whole),
     )
   })
@@ -266,7 +270,9 @@ describe('a node on a real directory', () => {
       manifest,
       whole.map((byte, index) => (index > 10 ? byte ^ 0x55 : byte)),
     )
-    await refuses(EngineCorruptionError, /data\/kv.* is corrupted.*restore a backup/s, () => writeFile(manifest, whole))
+    await expectRejected(EngineCorruptionError, /data\/kv.* is corrupted.*restore a backup/s, () =>
+      writeFile(manifest, whole),
+    )
   })
 
   it('fails to open when an engine table is missing, naming it', async () => {
@@ -276,7 +282,7 @@ describe('a node on a real directory', () => {
     const directory = join(dataDir, 'kv')
     const table = (await readdir(directory)).find((name) => name.endsWith('.ldb'))!
     await rename(join(directory, table), join(parent, table))
-    await refuses(EngineCorruptionError, new RegExp(`${table} is corrupted`), () =>
+    await expectRejected(EngineCorruptionError, new RegExp(`${table} is corrupted`), () =>
       rename(join(parent, table), join(directory, table)),
     )
   })
@@ -329,14 +335,14 @@ describe('a node on a real directory', () => {
 
   it('fails to open when a directory is in place of a file', async () => {
     await mkdir(join(dataDir, 'STRATAKV'), { recursive: true })
-    const refusal = await failure(StorageNode.open({ dataDir }))
-    expect(String(refusal)).toContain('STRATAKV')
+    const rejection = await failure(StorageNode.open({ dataDir }))
+    expect(String(rejection)).toContain('STRATAKV')
   })
 
   it('fails immediately when a parent of the path is a file', async () => {
     await (await open(join(parent, 'file'), 'w')).close()
-    const refusal = await failure(StorageNode.open({ dataDir: join(parent, 'file', 'data') }))
-    expect(String(refusal)).toContain(join(parent, 'file'))
-    expect(refusal).not.toBeInstanceOf(TypeError)
+    const rejection = await failure(StorageNode.open({ dataDir: join(parent, 'file', 'data') }))
+    expect(String(rejection)).toContain(join(parent, 'file'))
+    expect(rejection).not.toBeInstanceOf(TypeError)
   })
 })

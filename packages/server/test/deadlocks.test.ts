@@ -68,8 +68,8 @@ it('of two deadlocked transactions, one gets a deadlock error and the other gets
 
 it("a lock wait times out after the request's timeout or pessimistic-txn.wait-for-lock-timeout", async () => {
   await lock(10n, 'a')
-  const answer = await lock(20n, 'a', { waitTimeout: 5 })
-  expect(answer.errors[0]?.locked).toMatchObject({ lockVersion: 10n, lockType: kvrpcpb.Op.PessimisticLock })
+  const response = await lock(20n, 'a', { waitTimeout: 5 })
+  expect(response.errors[0]?.locked).toMatchObject({ lockVersion: 10n, lockType: kvrpcpb.Op.PessimisticLock })
   const change = { method: 'POST', body: '{"pessimistic-txn.wait-for-lock-timeout": "10ms"}' }
   expect((await fetch(`http://${served.endpoints.status}/config`, change)).status).toBe(200)
   expect((await lock(20n, 'a')).errors[0]?.locked).toMatchObject({ lockVersion: 10n })

@@ -10,8 +10,8 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { completeConfig, composeNode, type Logger, StorageNode, silentLogger } from '@stratakv/server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { rawCommands } from '../src/edge/raw-commands.ts'
-import { txnCommands } from '../src/edge/txn-commands.ts'
+import { rawCommands } from '../src/service/raw-commands.ts'
+import { txnCommands } from '../src/service/txn-commands.ts'
 import { tikvMethods } from './support/rpc-client.ts'
 import { bytes, rawGet, rawPut, type ServedTestNode, serveTestNode } from './support/test-node.ts'
 
@@ -122,10 +122,10 @@ describe('a full disk', () => {
           // without a response.
           let failure: Error | undefined
           while (failure === undefined) {
-            const answer = await put(acknowledged).catch((error: Error) => error)
-            if (answer instanceof Error) failure = answer
+            const response = await put(acknowledged).catch((error: Error) => error)
+            if (response instanceof Error) failure = response
             else {
-              expect(answer).toMatchObject({ error: '', regionError: undefined })
+              expect(response).toMatchObject({ error: '', regionError: undefined })
               expect(++acknowledged).toBeLessThan(1000)
             }
           }
@@ -134,7 +134,7 @@ describe('a full disk', () => {
           // Later writes are rejected with advice. Reads and PD requests are still served.
           const next = await put(0)
           expect(next.regionError?.diskFull?.storeId).toEqual([route.storeId])
-          expect(next.regionError?.diskFull?.reason).toContain('restart after freeing space')
+          expect(next.regionError?.diskFull?.reason).toContain('free disk space and restart')
           expect(await rawGet(store, route, 'kept')).toBe('safe')
           expect(await countIntact(served, acknowledged)).toBe(acknowledged)
         }
@@ -153,14 +153,14 @@ describe('a full disk', () => {
 })
 
 /** No error in these tests may be reported as an internal error. */
-const unreported = (error: unknown) => expect(error).toBeUndefined()
+const expectNoInternalError = (error: unknown) => expect(error).toBeUndefined()
 
 describe('a nearly full disk', () => {
   it('is detected within a second: new data is rejected, transactions can finish, and freed space is detected too', async () => {
     const clock = simulatedClock()
     let space: DiskSpace = { capacityBytes: MiB(1000), availableBytes: MiB(500) }
-    const said: string[] = []
-    const logger: Logger = { ...silentLogger(), info: (text) => said.push(text), warn: (text) => said.push(text) }
+    const logged: string[] = []
+    const logger: Logger = { ...silentLogger(), info: (text) => logged.push(text), warn: (text) => logged.push(text) }
     const placementDriver = await openPlacementDriver(
       {
         fs: createMemoryDisk({ random: seededRandom(1) }),
@@ -174,8 +174,8 @@ describe('a nearly full disk', () => {
       { engine: createMemoryEngine(), placementDriver, clock, logger, diskSpace: async () => space },
       completeConfig({ 'storage.reserve-space': MiB(64) }),
     )
-    const txn = txnCommands(node.storage, unreported)
-    const raw = rawCommands(node.storage.raw, unreported)
+    const txn = txnCommands(node.storage, expectNoInternalError)
+    const raw = rawCommands(node.storage.raw, expectNoInternalError)
     const { region } = (await placementDriver.regionByKey(bytes('')))!
     const [peer] = region.peers
     const context = kvrpcpb.Context.create({
@@ -202,12 +202,12 @@ describe('a nearly full disk', () => {
 
     space = { ...space, availableBytes: MiB(63) }
     await clock.advance(1000)
-    expect(said).toEqual(['disk space is below storage.reserve-space: rejecting new data'])
+    expect(logged).toEqual(['disk space is below storage.reserve-space: rejecting new data'])
     // A one-phase commit of a short value writes only a commit record.
-    for (const refused of [await rawPutNow('s'), await prewrite('b', 20n), await prewrite('c', 21n, true)]) {
-      expect(refused.regionError?.diskFull).toEqual({
+    for (const rejected of [await rawPutNow('s'), await prewrite('b', 20n), await prewrite('c', 21n, true)]) {
+      expect(rejected.regionError?.diskFull).toEqual({
         storeId: [node.storeId],
-        reason: `${MiB(63)} bytes are free, fewer than storage.reserve-space (${MiB(64)}): free space on the disk, or delete data`,
+        reason: `only ${MiB(63)} bytes are free, below storage.reserve-space (${MiB(64)}): free disk space or delete data`,
       })
     }
     // Started transactions can finish, and operations that free space are allowed.
@@ -221,7 +221,7 @@ describe('a nearly full disk', () => {
 
     space = { ...space, availableBytes: MiB(64) }
     await clock.advance(1000)
-    expect(said.at(-1)).toBe('disk space is back above storage.reserve-space: accepting new data again')
+    expect(logged.at(-1)).toBe('disk space is back above storage.reserve-space: accepting new data again')
     expect(await rawPutNow('s')).toMatchObject({ error: '', regionError: undefined })
     await node.close()
     await placementDriver.close()

@@ -8,11 +8,11 @@ import { appendTs, createLock, createWrite, encodeKey, encodeLock, encodeWrite }
 import { dataKey } from '@stratakv/raftstore'
 import {
   DataDirectoryInUseError,
+  DataDirectoryNotFoundError,
   DataDirectoryTooNewError,
   type DoctorProgress,
   examineDirectory,
   ForeignDataDirectoryError,
-  NotThereError,
   StorageNode,
 } from '@stratakv/server'
 import { createChecksum, createKernels } from '@stratakv/wasm'
@@ -163,7 +163,7 @@ describe('a healthy directory', () => {
 
 describe('the doctor rejects', () => {
   it('a missing or unrelated directory, without creating files in it', async () => {
-    await expect(examine({ directory: join(parent, 'nowhere') })).rejects.toThrow(NotThereError)
+    await expect(examine({ directory: join(parent, 'nowhere') })).rejects.toThrow(DataDirectoryNotFoundError)
     await expect(examine({ directory: parent })).rejects.toThrow(ForeignDataDirectoryError)
     expect((await readdir(parent)).sort()).toEqual(['data', 'healthy'])
     await writeFile(join(dataDir, 'STRATAKV'), '{"product":"other"}')
@@ -179,37 +179,34 @@ describe('the doctor rejects', () => {
 
   it('a directory of a newer version', async () => {
     await writeFile(join(dataDir, 'STRATAKV'), '{"product":"stratakv","format":9,"crc32":"NOT"}')
-    expect(await codes()).toEqual(['MARKER_DAMAGED'])
+    expect(await codes()).toEqual(['MARKER_CORRUPTED'])
     const { crc32 } = await import('node:zlib')
     const fields = '{"product":"stratakv","format":9'
     await writeFile(join(dataDir, 'STRATAKV'), `${fields},"crc32":"${crc32(fields).toString(16).padStart(8, '0')}"}\n`)
     await expect(examine({ repair: true })).rejects.toThrow(DataDirectoryTooNewError)
   })
 
-  it.skipIf(process.getuid?.() === 0)(
-    'an unreadable file (skipped for root, who can read everything)',
-    async () => {
-      await chmod(await kvFile(/\.ldb$/), 0)
-      await expect(examine()).rejects.toThrow(/EACCES/)
-    },
-  )
+  it.skipIf(process.getuid?.() === 0)('an unreadable file (skipped for root, who can read everything)', async () => {
+    await chmod(await kvFile(/\.ldb$/), 0)
+    await expect(examine()).rejects.toThrow(/EACCES/)
+  })
 })
 
 describe('a corrupted marker', () => {
-  const damage: Record<string, (path: string) => Promise<unknown>> = {
+  const corruptions: Record<string, (path: string) => Promise<unknown>> = {
     truncated: async (path) => writeFile(path, (await readFile(path)).subarray(0, 30)),
     'with a flipped bit': (path) => flip(path, () => 60),
     empty: (path) => writeFile(path, ''),
-    gone: (path) => rm(path),
+    missing: (path) => rm(path),
   }
-  for (const [name, inflict] of Object.entries(damage)) {
+  for (const [name, inflict] of Object.entries(corruptions)) {
     it(`that is ${name} is detected, and rebuilt from kv/ and pd/`, async () => {
       const marker = join(dataDir, 'STRATAKV')
       const { clusterIds } = (await examine()).facts
       await inflict(marker)
       const broken = await readFile(marker).catch(() => undefined)
       const { findings } = await examine()
-      expect(findings).toMatchObject([{ severity: 'error', repair: 'rewrite-marker', place: marker }])
+      expect(findings).toMatchObject([{ severity: 'error', repair: 'rewrite-marker', location: marker }])
       expect(findings[0]!.advice).toContain('--repair')
       const mended = await examine({ repair: true })
       expect(mended.findings).toEqual([])
@@ -251,7 +248,7 @@ describe('a Raft log that ends before the data', () => {
     await expect(openNode()).rejects.toThrow(`region ${regionId}`)
     const before = await content(dataDir)
     expect((await examine()).findings).toMatchObject([
-      { severity: 'error', code: 'RAFT_LOG_LOST', repair: 'leave-lost-log' },
+      { severity: 'error', code: 'RAFT_LOG_LOST', repair: 'skip-lost-log' },
     ])
     expect(await content(dataDir)).toEqual(before)
   })
@@ -260,7 +257,7 @@ describe('a Raft log that ends before the data', () => {
     await cutLog()
     const { findings, repairs } = await examine({ repair: true })
     expect(findings.filter(({ severity }) => severity !== 'info')).toEqual([])
-    expect(repairs[0]).toContain(`region ${regionId} goes on`)
+    expect(repairs[0]).toContain(`region ${regionId} resumes`)
     expect((await readdir(dataDir)).filter((name) => name.includes('.before-'))).toHaveLength(2)
     for (const round of ['first', 'second']) {
       await using node = await openNode()
@@ -284,7 +281,7 @@ describe('mismatched directories', () => {
     await rename(join(other, 'kv'), join(dataDir, 'kv'))
     const { findings } = await examine()
     expect(findings).toMatchObject([
-      { code: 'RAFT_LOG', detail: expect.stringContaining('put back the folders that belong together') },
+      { code: 'RAFT_LOG', detail: expect.stringContaining('use the data and Raft log directories of the same store') },
       { code: 'CLUSTER_MISMATCH', advice: expect.stringContaining('kv/ belongs to a different cluster') },
     ])
     expect(findings[0]).not.toHaveProperty('repair')
@@ -308,7 +305,7 @@ describe('mismatched directories', () => {
     for (const directory of ['kv', 'pd']) {
       await rename(join(dataDir, directory), join(parent, 'aside'))
       const { findings } = await examine()
-      expect(findings).toMatchObject([{ code: 'FOLDER_MISSING', place: join(dataDir, directory) }])
+      expect(findings).toMatchObject([{ code: 'DIRECTORY_MISSING', location: join(dataDir, directory) }])
       await rename(join(parent, 'aside'), join(dataDir, directory))
     }
   })
@@ -328,7 +325,7 @@ describe('corrupted PD metadata', () => {
     await flip(join(dataDir, 'pd', 'metadata.log'), () => 40)
     const before = await content(dataDir)
     const { findings } = await examine({ repair: true })
-    expect(findings).toMatchObject([{ code: 'PD_DAMAGED', detail: expect.stringMatching(/damaged at byte \d+/) }])
+    expect(findings).toMatchObject([{ code: 'PD_CORRUPTED', detail: expect.stringMatching(/corrupted at byte \d+/) }])
     expect(await content(dataDir)).toEqual(before)
   })
 
@@ -346,7 +343,7 @@ describe('a corrupted engine', () => {
       const whole = await readFile(table)
       await flip(table, (size) => Math.floor(size * part))
       const { findings } = await examine()
-      expect(findings[0], String(part)).toMatchObject({ code: 'ENGINE_FILE_DAMAGED', place: table })
+      expect(findings[0], String(part)).toMatchObject({ code: 'ENGINE_FILE_CORRUPTED', location: table })
       await writeFile(table, whole)
     }
     const table = await kvFile(/\.ldb$/)
@@ -370,7 +367,9 @@ describe('a corrupted engine', () => {
     const log = await kvFile(/\.log$/)
     await flip(log, () => 20)
     const { findings } = await examine()
-    expect(findings.find(({ place }) => place === log)).toMatchObject({ detail: expect.stringContaining('at byte 0') })
+    expect(findings.find(({ location }) => location === log)).toMatchObject({
+      detail: expect.stringContaining('at byte 0'),
+    })
   })
 
   it('without its manifest, its CURRENT or a table is reported and can be rebuilt', async () => {
@@ -397,7 +396,7 @@ describe('corrupted records', () => {
       { cf: 'write', key: appendTs(txnKey('y'), 9n), value: bytes('?') },
       { cf: 'write', key: bytes('no key'), value: encodeWrite(createWrite('delete', 1n)) },
     ])
-    expect((await codes()).sort()).toEqual(['KEY_DAMAGED', 'LOCK_DAMAGED', 'WRITE_DAMAGED'])
+    expect((await codes()).sort()).toEqual(['KEY_CORRUPTED', 'LOCK_CORRUPTED', 'WRITE_CORRUPTED'])
   })
 
   it('are errors if a value is missing, but not if a value is orphaned or a lock has no primary', async () => {
@@ -408,7 +407,7 @@ describe('corrupted records', () => {
       {
         cf: 'lock',
         key: txnKey('stray'),
-        value: encodeLock(createLock({ kind: 'delete', primary: bytes('nobody'), startTs: 3n, ttlMs: 1 })),
+        value: encodeLock(createLock({ kind: 'delete', primary: bytes('absent'), startTs: 3n, ttlMs: 1 })),
       },
     ])
     const { findings } = await examine()

@@ -14,8 +14,8 @@ import { inProcessPd } from './support/in-process-pd.ts'
 const startedAt = 1_700_000_000
 
 let sample: SampleDriver
-let isAway: boolean
-const pd = () => inProcessPd(sample.pd, () => isAway)
+let isDown: boolean
+const pd = () => inProcessPd(sample.pd, () => isDown)
 const store = () => pd().get<PdStore>('/store/1')
 const isDrained = async () => drainOf(await store()) !== undefined || (await new StoreDrains(pd()).isEvicted(1))
 
@@ -26,7 +26,7 @@ async function start(startTimestamp: number): Promise<DrainWatch> {
 }
 
 beforeEach(async () => {
-  isAway = false
+  isDown = false
   sample = await sampleDriver()
   await sample.pd.bootstrap(storeMeta(1, { startTimestamp: startedAt }), region(2, wholeRange))
 })
@@ -72,10 +72,10 @@ describe('a drain', () => {
 
   it('ends even if PD is unreachable when the store starts', async () => {
     await new StoreDrains(pd()).begin(await store(), 1800, startedAt)
-    isAway = true
+    isDown = true
     const watch = await start(startedAt + 60)
     await sample.clock.advance(20_000)
-    isAway = false
+    isDown = false
     await sample.clock.advance(1_000)
     expect(await isDrained()).toBe(false)
     watch.close()

@@ -9,7 +9,7 @@ import { bytes, rawGet, rawPut, serveTestNode } from './support/test-node.ts'
 const inMemory = { config: { 'storage.engine': 'memory' } } as const
 const text = (value: Uint8Array | undefined) => value && new TextDecoder().decode(value)
 
-async function move(node: StorageNode, amount: number): Promise<void> {
+async function transfer(node: StorageNode, amount: number): Promise<void> {
   await node.txn(async (txn) => {
     const [from, to] = (await txn.batchGet(['from', 'to'])).map((value) => Number(text(value) ?? 100))
     txn.put('from', `${from! - amount}`)
@@ -23,7 +23,7 @@ describe('the embedded client', () => {
     await node.raw.put('city', 'Ulm')
     expect(text(await node.raw.get('city'))).toBe('Ulm')
     const before = await node.snapshot()
-    await Promise.all(Array.from({ length: 20 }, () => move(node, 1)))
+    await Promise.all(Array.from({ length: 20 }, () => transfer(node, 1)))
     const after = await node.snapshot()
     expect([text(await after.get('from')), text(await after.get('to'))]).toEqual(['80', '120'])
     expect(await before.get('from')).toBeUndefined()
@@ -72,9 +72,9 @@ describe('the embedded client', () => {
   })
 
   it('throws ClosedError after close, whether or not it was used before', async () => {
-    for (const asksBefore of [true, false]) {
+    for (const isUsedBefore of [true, false]) {
       const node = await StorageNode.open(inMemory)
-      if (asksBefore) await node.raw.put('a', '1')
+      if (isUsedBefore) await node.raw.put('a', '1')
       await node.close()
       await expect(Promise.resolve().then(() => node.raw.get('a'))).rejects.toBeInstanceOf(ClosedError)
       await expect(Promise.resolve().then(() => node.txn(() => {}))).rejects.toBeInstanceOf(ClosedError)

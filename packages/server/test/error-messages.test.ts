@@ -4,8 +4,8 @@ import * as errorpb from '@stratakv/proto/errorpb'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { InvalidKeyRangesError, RawKeyTooLargeError } from '@stratakv/storage'
 import { describe, expect, it } from 'vitest'
-import { keyErrorToMessage } from '../src/edge/key-error-message.ts'
-import { regionErrorToMessage } from '../src/edge/region-error-message.ts'
+import { keyErrorToMessage } from '../src/service/key-error-message.ts'
+import { regionErrorToMessage } from '../src/service/region-error-message.ts'
 
 // Clients act on the field that is set, and some also match the messages. Change a row only if all clients can handle
 // it.
@@ -79,15 +79,15 @@ const regionErrors: Record<string, [error: core.RegionError, fields: Record<stri
   MergingModeError: [
     new core.MergingModeError(7),
     {
-      message: 'region 7 is in merging mode: proposal refused',
+      message: 'region 7 is in merging mode: proposal rejected',
       proposalInMergingMode: { regionId: 7 },
     },
   ],
   ReadIndexNotReadyError: [
-    new core.ReadIndexNotReadyError(7, 'the leader does not answer'),
+    new core.ReadIndexNotReadyError(7, 'the leader does not respond'),
     {
-      message: 'read index not ready, reason the leader does not answer, region 7',
-      readIndexNotReady: { regionId: 7, reason: 'the leader does not answer' },
+      message: 'read index not ready, reason the leader does not respond, region 7',
+      readIndexNotReady: { regionId: 7, reason: 'the leader does not respond' },
     },
   ],
   DataIsNotReadyError: [
@@ -116,7 +116,7 @@ const regionErrors: Record<string, [error: core.RegionError, fields: Record<stri
   ],
   StoreStoppedError: [
     new core.StoreStoppedError(1, { cause: new core.NoSpaceError('/raft') }),
-    { message: expect.stringMatching(/^TiKV is Closing: store 1 serves no more requests: it failed/) },
+    { message: expect.stringMatching(/^TiKV is Closing: store 1 has stopped: it failed/) },
   ],
   StoreNotMatchError: [
     new core.StoreNotMatchError(1, 2),

@@ -42,12 +42,12 @@ const readers: Record<string, (version: Timestamp) => unknown> = {
 }
 
 describe.each(Object.entries(readers))('a %s in the future', (_, read) => {
-  describe.each([{ tryOnePhase: true }, { asyncCommitSecondaries: [] }])('and a prewrite with %j', (offer) => {
+  describe.each([{ tryOnePhase: true }, { asyncCommitSecondaries: [] }])('and a prewrite with %j', (commitMode) => {
     it.each([1, 400, hourMs])('does not hide a later commit: %i ms ahead', async (aheadMs) => {
       world.link.responseDelayMs = 5
       const startTs = await now()
       await read(await ahead(aheadMs))
-      const { onePhaseCommitTs, minCommitTs } = await prewrite(startTs, offer)
+      const { onePhaseCommitTs, minCommitTs } = await prewrite(startTs, commitMode)
       if (onePhaseCommitTs === 0n) await commit(startTs, minCommitTs || (await now()))
       expect(await get(await now())).toEqual(key)
     })

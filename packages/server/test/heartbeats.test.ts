@@ -12,11 +12,11 @@ it('a node closes while PD does not respond to its heartbeat', async () => {
     { fs: createMemoryDisk({ random }), clock, random, telemetry: noTelemetry() },
     { directory: '/pd', clientUrls: ['http://127.0.0.1:2379'] },
   )
-  let isAway = false
+  let isDown = false
   let unansweredCount = 0
   const placementDriver: PlacementDriver = new Proxy(driver, {
     get(target, name) {
-      if (name === 'storeHeartbeat' && isAway) {
+      if (name === 'storeHeartbeat' && isDown) {
         unansweredCount++
         return () => new Promise(() => {})
       }
@@ -26,7 +26,7 @@ it('a node closes while PD does not respond to its heartbeat', async () => {
   })
   const config = defaultConfig()
   const node = await composeNode({ engine: createMemoryEngine(), placementDriver, clock, random }, config)
-  isAway = true
+  isDown = true
   await clock.advance(config['raftstore.pd-store-heartbeat-tick-interval'])
   expect(unansweredCount).toBe(1)
   await node.close()

@@ -28,15 +28,15 @@ function exchange(address: string, request: string): Promise<string> {
 
 describe('the status server', () => {
   it('serves /status with 200 and an empty body', async () => {
-    const answer = await status('/status')
-    expect([answer.status, await answer.text()]).toEqual([200, ''])
+    const response = await status('/status')
+    expect([response.status, await response.text()]).toEqual([200, ''])
   })
 
   it("serves /config as JSON with TiKV's keys, where clients read storage.api-version", async () => {
     for (const path of ['/config', '/config?full=true', '/config?full=false']) {
-      const answer = await status(path)
-      expect(answer.headers.get('content-type')).toBe('application/json')
-      expect(await answer.json()).toMatchObject({
+      const response = await status(path)
+      expect(response.headers.get('content-type')).toBe('application/json')
+      expect(await response.json()).toMatchObject({
         storage: { 'api-version': 1, engine: 'memory', 'block-cache': { capacity: '128MiB' } },
         raftstore: { 'raft-entry-max-size': '8MiB' },
         server: { addr: '127.0.0.1:0' },
@@ -46,9 +46,9 @@ describe('the status server', () => {
   })
 
   it("serves /metrics in Prometheus format with TiKV's names", async () => {
-    const answer = await status('/metrics')
-    expect(answer.headers.get('content-type')).toBe('text/plain; version=0.0.4; charset=utf-8')
-    const text = await answer.text()
+    const response = await status('/metrics')
+    expect(response.headers.get('content-type')).toBe('text/plain; version=0.0.4; charset=utf-8')
+    const text = await response.text()
     expect(text).toContain('tikv_grpc_msg_duration_seconds_count{type="raw_put"} 1\n')
     for (const name of ['tikv_grpc_msg_fail_total', 'tikv_server_grpc_req_batch_size', 'pd_tso_events']) {
       expect(text).toContain(`# TYPE ${name} `)
@@ -62,22 +62,26 @@ describe('the status server', () => {
   })
 
   it('compresses large responses for clients that accept gzip', async () => {
-    const ask = (accepted: string) =>
+    const send = (accepted: string) =>
       exchange(
         served.endpoints.status!,
         `GET /metrics HTTP/1.1\r\nhost: ${served.endpoints.status}\r\naccept-encoding: ${accepted}\r\nconnection: close\r\n\r\n`,
       )
-    const [plain, refused, zipped] = await Promise.all([ask('identity'), ask('gzip;q=0'), ask('deflate, gzip;q=0.8')])
-    for (const answer of [plain, refused]) {
-      expect(answer).toContain('# TYPE tikv_grpc_msg_duration_seconds')
-      expect(answer).not.toContain('content-encoding')
+    const [plain, rejected, zipped] = await Promise.all([
+      send('identity'),
+      send('gzip;q=0'),
+      send('deflate, gzip;q=0.8'),
+    ])
+    for (const response of [plain, rejected]) {
+      expect(response).toContain('# TYPE tikv_grpc_msg_duration_seconds')
+      expect(response).not.toContain('content-encoding')
     }
     expect(zipped).toContain('content-encoding: gzip')
     expect(zipped.length).toBeLessThan(plain.length / 4)
     // These clients get an uncompressed response.
-    const answer = await status('/metrics')
-    expect(answer.headers.get('content-encoding')).toBe('gzip')
-    expect(await answer.text()).toContain('# TYPE tikv_grpc_msg_duration_seconds')
+    const response = await status('/metrics')
+    expect(response.headers.get('content-encoding')).toBe('gzip')
+    expect(await response.text()).toContain('# TYPE tikv_grpc_msg_duration_seconds')
     expect((await status('/status')).headers.has('content-encoding')).toBe(false)
   })
 
@@ -101,9 +105,9 @@ describe('the PD port', () => {
   })
 
   it('serves cluster metrics at /metrics for a standalone PD', async () => {
-    const answer = await pd('/metrics')
-    expect(answer.headers.get('content-type')).toBe('text/plain; version=0.0.4; charset=utf-8')
-    expect(await answer.text()).toContain('pd_cluster_status{type="store_up_count"} 1\n')
+    const response = await pd('/metrics')
+    expect(response.headers.get('content-type')).toBe('text/plain; version=0.0.4; charset=utf-8')
+    expect(await response.text()).toContain('pd_cluster_status{type="store_up_count"} 1\n')
   })
 
   it("lists the store's address and the initial region", async () => {
@@ -128,24 +132,24 @@ describe('the PD port', () => {
 
   it('rejects an oversized body, and still delivers the response', async () => {
     const body = 'x'.repeat(2 * 1024 * 1024)
-    const answer = await pd('/pd/api/v1/members', { method: 'POST', body })
-    expect(answer.status).toBe(413)
+    const response = await pd('/pd/api/v1/members', { method: 'POST', body })
+    expect(response.status).toBe(413)
   })
 })
 
 describe('a malformed HTTP request', () => {
   it('with an invalid target gets 400, and does not crash the process', async () => {
     for (const address of [served.endpoints.status!, served.endpoints.pd]) {
-      const answer = await exchange(address, 'GET // HTTP/1.1\r\nhost: h\r\nconnection: close\r\n\r\n')
-      expect(answer).toMatch(/^HTTP\/1\.1 400 /)
+      const response = await exchange(address, 'GET // HTTP/1.1\r\nhost: h\r\nconnection: close\r\n\r\n')
+      expect(response).toMatch(/^HTTP\/1\.1 400 /)
     }
     expect((await status('/status')).status).toBe(200)
   })
 
   it('is rejected on every port, and does not crash the process', async () => {
     for (const address of [served.endpoints.status!, served.endpoints.pd, served.endpoints.store]) {
-      const answer = await exchange(address, 'nonsense\r\n\r\n').catch(() => '')
-      expect(answer).toMatch(/^$|^HTTP\/1\.1 400 /)
+      const response = await exchange(address, 'nonsense\r\n\r\n').catch(() => '')
+      expect(response).toMatch(/^$|^HTTP\/1\.1 400 /)
     }
     expect((await status('/status')).status).toBe(200)
     expect((await pd('/pd/api/v1/version')).status).toBe(200)

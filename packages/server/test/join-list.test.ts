@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { completeConfig } from '../src/config/config.ts'
 import { ConfigValueError } from '../src/config/errors.ts'
-import { JoinPlaceError, joinedConfig, type MachineAddresses } from '../src/config/join-list.ts'
+import { JoinAddressError, joinedConfig, type MachineAddresses } from '../src/config/join-list.ts'
 import type { Config } from '../src/config/keys.ts'
 
 const names: Readonly<Record<string, string>> = { db1: '127.0.1.1', db2: '10.0.0.2', db3: '10.0.0.3' }
@@ -84,12 +84,22 @@ describe('a node in a join list', () => {
   })
 
   it.each([
-    ['no address is local', '10.0.0.2:2379,10.0.0.3:2379', {}, /this machine has the addresses 127.0.0.1, ::1, 10.0.0.1/],
+    [
+      'no address is local',
+      '10.0.0.2:2379,10.0.0.3:2379',
+      {},
+      /this machine has the addresses 127.0.0.1, ::1, 10.0.0.1/,
+    ],
     ['several addresses are local', '10.0.0.1:1,10.0.0.1:2', {}, /10.0.0.1:1 and 10.0.0.1:2 are on this machine/],
-    ['the advertise address is not listed', '10.0.0.1:1', { 'embedded-pd.advertise-addr': 'db9:1' }, /db9:1, which is not in the list/],
+    [
+      'the advertise address is not listed',
+      '10.0.0.1:1',
+      { 'embedded-pd.advertise-addr': 'db9:1' },
+      /db9:1, which is not in the list/,
+    ],
   ])('reports what to configure when %s', async (_case, join, given, reason) => {
     const error = await addressesOf(join, given).catch((thrown) => thrown)
-    expect(error).toBeInstanceOf(JoinPlaceError)
+    expect(error).toBeInstanceOf(JoinAddressError)
     expect(error.message).toMatch(reason)
   })
 

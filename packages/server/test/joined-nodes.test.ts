@@ -43,7 +43,7 @@ it('three nodes with the same join list form a cluster over TLS, which survives 
     return { address, node, status: status! }
   }
   const nodes = await Promise.all(join.map(start))
-  const ask = async (address: string, path: string) => {
+  const send = async (address: string, path: string) => {
     const call = { method: 'GET', address, path, security, timeoutMs: 5000 }
     const { status, text } = await callHttp(call)
     expect(status, text).toBe(200)
@@ -52,11 +52,11 @@ it('three nodes with the same join list form a cluster over TLS, which survives 
   try {
     expect(new Set(nodes.map(({ node }) => node.clusterId)).size).toBe(1)
     // Every node returns the leader's response.
-    for (const address of join) expect((await ask(address, '/pd/api/v1/stores')).count).toBe(3)
+    for (const address of join) expect((await send(address, '/pd/api/v1/stores')).count).toBe(3)
     // So does the dashboard on each node's port.
-    for (const address of join) expect((await ask(address, '/dashboard/api/pd/stores')).count).toBe(3)
-    for (const { status } of nodes) expect((await ask(status, '/dashboard/api/pd/stores')).count).toBe(3)
-    const leaderUrl: string = (await ask(join[0]!, '/pd/api/v1/leader')).client_urls[0]
+    for (const address of join) expect((await send(address, '/dashboard/api/pd/stores')).count).toBe(3)
+    for (const { status } of nodes) expect((await send(status, '/dashboard/api/pd/stores')).count).toBe(3)
+    const leaderUrl: string = (await send(join[0]!, '/pd/api/v1/leader')).client_urls[0]
     const leader = nodes.find(({ address }) => leaderUrl === `https://${address}`)!
     const others = nodes.filter((each) => each !== leader)
     const before = await leader.node.placementDriver.timestamps(1)

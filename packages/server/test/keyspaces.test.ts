@@ -120,6 +120,6 @@ describe('a client with the wrong API version', () => {
     await using client = await connectTo(served)
     await expect(client.raw.put('k', 'v')).rejects.toMatchObject({ storageVersion: 'V1' })
     await expect(client.txn((txn) => txn.put('k', 'v'))).rejects.toMatchObject({ storageVersion: 'V1' })
-    await expect(served.node.keyspace('DEFAULT')).rejects.toMatchObject({ code: 'SERVER_KEYSPACES_OFF' })
+    await expect(served.node.keyspace('DEFAULT')).rejects.toMatchObject({ code: 'SERVER_KEYSPACES_DISABLED' })
   })
 })

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, it } from 'vitest'
-import { forwardingToLeader } from '../src/leader-forwarding.ts'
+import { leaderForwarder } from '../src/leader-forwarding.ts'
 
 it('forwards a request to the leader verbatim, including binary keys', async () => {
   const received: Pick<IncomingMessage, 'method' | 'url' | 'headers'>[] = []
@@ -13,14 +13,14 @@ it('forwards a request to the leader verbatim, including binary keys', async () 
   leader.listen(0, '127.0.0.1')
   await once(leader, 'listening')
   const { port } = leader.address() as AddressInfo
-  const forward = forwardingToLeader({ name: 'pd-2' })
+  const forward = leaderForwarder({ name: 'pd-2' })
   const search = '?key=%FF%00&limit=1'
-  const answer = await forward(
+  const response = await forward(
     { method: 'GET', path: '/pd/api/v1/regions/key', query: new URLSearchParams(search), search, body: '' },
     { id: 1, name: 'pd-1', isVoter: true, clientUrls: [`http://127.0.0.1:${port}`] },
   )
   leader.close()
-  expect(answer).toEqual({ status: 404, contentType: 'application/json', body: 'null' })
+  expect(response).toEqual({ status: 404, contentType: 'application/json', body: 'null' })
   expect(received.map(({ method, url }) => `${method} ${url}`)).toEqual([`GET /pd/api/v1/regions/key${search}`])
   expect(received[0]!.headers['pd-redirector']).toBe('pd-2')
 })

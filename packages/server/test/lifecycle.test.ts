@@ -35,10 +35,10 @@ describe('serving', () => {
       await using taken = await takenPort()
       const config = { ...anyPorts, [key]: taken.address }
       await using node = await StorageNode.open({ dataDir, config })
-      const refusal = await node.serve().catch((error: unknown) => error)
-      expect(refusal).toBeInstanceOf(AddressTakenError)
-      expect(String(refusal)).toContain(`${taken.address} is in use by another process`)
-      expect(String(refusal)).toContain(key)
+      const rejection = await node.serve().catch((error: unknown) => error)
+      expect(rejection).toBeInstanceOf(AddressTakenError)
+      expect(String(rejection)).toContain(`${taken.address} is in use by another process`)
+      expect(String(rejection)).toContain(key)
       await node.close()
       // Nothing is left open or locked.
       await using again = await StorageNode.open({ dataDir, config: anyPorts })

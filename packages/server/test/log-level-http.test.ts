@@ -9,9 +9,9 @@ import { expect, it } from 'vitest'
 import { logLevelHttp } from '../src/log/log-level-http.ts'
 
 /** Sends what `pd-ctl log LEVEL` sends. */
-async function ask(handle: HttpHandler, body: string, method = 'POST', path = '/pd/api/v1/admin/log') {
-  const answer = await handle({ method, path, query: new URLSearchParams(), body })
-  return answer?.status
+async function send(handle: HttpHandler, body: string, method = 'POST', path = '/pd/api/v1/admin/log') {
+  const response = await handle({ method, path, query: new URLSearchParams(), body })
+  return response?.status
 }
 
 it('changes the log level of a running node', async () => {
@@ -21,13 +21,13 @@ it('changes the log level of a running node', async () => {
   const logger = pinoLogger({ clock: simulatedClock() }, { level: 'info', format: 'text', output: { fd } })
   const handle = logLevelHttp(logger, () => undefined)
   logger.debug('first')
-  expect(await ask(handle, '"debug"')).toBe(200)
+  expect(await send(handle, '"debug"')).toBe(200)
   logger.debug('second')
-  expect(await ask(handle, '"loud"')).toBe(400)
-  expect(await ask(handle, 'debug')).toBe(400)
-  expect(await ask(handle, '', 'GET')).toBe(405)
-  expect(await ask(handle, '{"log.level": "error"}', 'POST', '/pd/api/v1/config')).toBe(200)
-  expect(await ask(handle, '{"leader-schedule-limit": 4}', 'POST', '/pd/api/v1/config')).toBe(undefined)
+  expect(await send(handle, '"loud"')).toBe(400)
+  expect(await send(handle, 'debug')).toBe(400)
+  expect(await send(handle, '', 'GET')).toBe(405)
+  expect(await send(handle, '{"log.level": "error"}', 'POST', '/pd/api/v1/config')).toBe(200)
+  expect(await send(handle, '{"leader-schedule-limit": 4}', 'POST', '/pd/api/v1/config')).toBe(undefined)
   logger.warn('third')
   expect(readFileSync(path, 'utf8')).toMatch(/^\[.*\[DEBUG\].*\[second\]\n$/)
   closeSync(fd)
@@ -36,7 +36,7 @@ it('changes the log level of a running node', async () => {
 
 it("fails when the embedding application's logger has no setLevel", async () => {
   expect(
-    await ask(
+    await send(
       logLevelHttp(silentLogger(), () => undefined),
       '"debug"',
     ),

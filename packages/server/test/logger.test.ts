@@ -7,6 +7,7 @@ import { settled, simulatedClock } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { expiredBackups } from '../src/log/log-file.ts'
 import { logTime, textLine } from '../src/log/log-line.ts'
+import { withComponent } from '../src/log/logger.ts'
 
 let directory: string
 beforeEach(async () => {
@@ -19,20 +20,29 @@ const clock = simulatedClock({ unixMs: startMs })
 const timePattern = String.raw`\d{4}/\d\d/\d\d \d\d:\d\d:\d\d\.\d{3} [+-]\d\d:\d\d`
 
 describe('pinoLogger', () => {
+  it('names the innermost component', () => {
+    const path = join(directory, 'log')
+    const fd = openSync(path, 'w')
+    const logger = pinoLogger({ clock }, { level: 'info', format: 'text', output: { fd } })
+    withComponent(withComponent(logger, 'raftstore'), 'gc').info('done', { keys: 1 })
+    closeSync(fd)
+    expect(readFileSync(path, 'utf8')).toMatch(/ \[INFO\] \[gc\] \[done\] \[keys=1\]\n$/)
+  })
+
   it.each(['json', 'text'] as const)("has written TiKV's line when the call returns (%s)", async (format) => {
     const path = join(directory, 'log')
     const fd = openSync(path, 'w')
     const logger = pinoLogger({ clock }, { level: 'info', format, output: { fd } })
-    logger.debug('not asked for')
+    logger.debug('below the level')
     logger.warn('low on space', { availableBytes: 7, clusterId: 7301584293846253569n, path: '/srv/a b' })
     const line = readFileSync(path, 'utf8')
     expect(line).toMatch(
       format === 'json'
         ? new RegExp(
-            `^\\{"level":"WARN","time":"${timePattern}","availableBytes":7,"clusterId":"7301584293846253569","path":"/srv/a b","message":"low on space"\\}\\n$`,
+            `^\\{"level":"WARN","time":"${timePattern}","component":"server","availableBytes":7,"clusterId":"7301584293846253569","path":"/srv/a b","message":"low on space"\\}\\n$`,
           )
         : new RegExp(
-            `^\\[${timePattern}\\] \\[WARN\\] \\[<unknown>\\] \\["low on space"\\] \\[availableBytes=7\\] \\[clusterId=7301584293846253569\\] \\[path="/srv/a b"\\]\\n$`,
+            `^\\[${timePattern}\\] \\[WARN\\] \\[server\\] \\["low on space"\\] \\[availableBytes=7\\] \\[clusterId=7301584293846253569\\] \\[path="/srv/a b"\\]\\n$`,
           ),
     )
     closeSync(fd)
@@ -54,11 +64,11 @@ describe('pinoLogger', () => {
 
 describe('a text line', () => {
   it('quotes only values that need it', () => {
-    const line = (message: string, fields = {}) => textLine('T', 'INFO', message, fields)
-    expect(line('Welcome')).toBe('[T] [INFO] [<unknown>] [Welcome]\n')
-    expect(line('two\nlines')).toBe('[T] [INFO] [<unknown>] ["two\\nlines"]\n')
+    const line = (message: string, fields = {}) => textLine('T', 'INFO', 'server', message, fields)
+    expect(line('Welcome')).toBe('[T] [INFO] [server] [Welcome]\n')
+    expect(line('two\nlines')).toBe('[T] [INFO] [server] ["two\\nlines"]\n')
     expect(line('m', { a: '', b: 'x=y', c: '[z]', d: 'say "hi"', e: { deep: [1] }, f: null, 'g h': true })).toBe(
-      '[T] [INFO] [<unknown>] [m] [a=""] [b="x=y"] [c="[z]"] [d="say \\"hi\\""] [e="{\\"deep\\":[1]}"] [f=null] ["g h"=true]\n',
+      '[T] [INFO] [server] [m] [a=""] [b="x=y"] [c="[z]"] [d="say \\"hi\\""] [e="{\\"deep\\":[1]}"] [f=null] ["g h"=true]\n',
     )
   })
 
@@ -98,11 +108,11 @@ describe('a log file', () => {
     const names = readdirSync(join(directory, 'logs'))
     expect(names.length).toBeGreaterThan(5)
     for (const name of names) expect(name).toMatch(/^tikv(-2026-11-25T22-28-14\.\d{3})?\.log$/)
-    const said = names
+    const logged = names
       .sort((left, right) => (left === 'tikv.log' ? 1 : right === 'tikv.log' ? -1 : left < right ? -1 : 1))
       .flatMap(lines)
       .map((line) => /line \d+/.exec(line)![0])
-    expect(said).toEqual(Array.from({ length: 40 }, (_, index) => `line ${index}`))
+    expect(logged).toEqual(Array.from({ length: 40 }, (_, index) => `line ${index}`))
   })
 
   it('counts the bytes of an earlier run, and writes an oversized line whole', () => {

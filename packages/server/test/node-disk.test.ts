@@ -23,7 +23,7 @@ function listening(): { logger: Logger; lines: string[] } {
   return { logger: { debug: say('debug'), info: say('info'), warn: say('warn'), error: say('error') }, lines }
 }
 
-const absent: NativeDiskFinder = async () => ({ absence: 'there is no binary for this machine' })
+const absent: NativeDiskFinder = async () => ({ unavailableReason: 'there is no binary for this machine' })
 
 /** A stub disk that records which backend was requested and whether it was closed. */
 function present(fallback?: string): { find: NativeDiskFinder; events: string[] } {
@@ -40,7 +40,7 @@ function present(fallback?: string): { find: NativeDiskFinder; events: string[] 
 
 describe('storage.io-backend', () => {
   it('accepts five values, and lists them in errors', () => {
-    const refusal = (() => {
+    const rejection = (() => {
       try {
         checkConfig(new Map([['storage.io-backend', 'io_uring']]))
         return undefined
@@ -48,10 +48,10 @@ describe('storage.io-backend', () => {
         return error
       }
     })()
-    expect(refusal).toBeInstanceOf(ConfigValueError)
-    expect(refusal).toMatchObject({ key: 'storage.io-backend', got: '"io_uring"' })
+    expect(rejection).toBeInstanceOf(ConfigValueError)
+    expect(rejection).toMatchObject({ key: 'storage.io-backend', got: '"io_uring"' })
     for (const backend of ['auto', 'node', 'native', 'native-direct', 'native-uring'])
-      expect((refusal as ConfigValueError).takes).toContain(`"${backend}"`)
+      expect((rejection as ConfigValueError).expected).toContain(`"${backend}"`)
   })
 
   it('auto selects native if available, otherwise node with the reason', async () => {
@@ -73,10 +73,10 @@ describe('storage.io-backend', () => {
   it('an explicitly requested backend that is unavailable fails startup, with the build command', async () => {
     for (const backend of ['native', 'native-direct', 'native-uring'] as const) {
       const { logger, lines } = listening()
-      const refusal = await openNodeDisk(backend, { logger, findNativeDisk: absent }).catch((error: unknown) => error)
-      expect(refusal).toBeInstanceOf(IoBackendUnavailableError)
-      expect(refusal).toMatchObject({ code: 'SERVER_IO_BACKEND_UNAVAILABLE', backend })
-      expect((refusal as Error).message).toMatch(/storage\.io-backend.*no binary.*npm run build:native/)
+      const rejection = await openNodeDisk(backend, { logger, findNativeDisk: absent }).catch((error: unknown) => error)
+      expect(rejection).toBeInstanceOf(IoBackendUnavailableError)
+      expect(rejection).toMatchObject({ code: 'SERVER_IO_BACKEND_UNAVAILABLE', backend })
+      expect((rejection as Error).message).toMatch(/storage\.io-backend.*no binary.*npm run build:native/)
       expect(lines).toEqual([])
     }
   })
@@ -90,11 +90,9 @@ describe('storage.io-backend', () => {
 
   it('warns when the kernel does not support the requested backend', async () => {
     const { logger, lines } = listening()
-    const { find } = present('the kernel grants no io_uring: EPERM')
+    const { find } = present('io_uring is unavailable: EPERM')
     ;(await openNodeDisk('native-uring', { logger, findNativeDisk: find })).announce()
-    expect(lines).toEqual([
-      'warn file I/O backend {"backend":"native","because":"the kernel grants no io_uring: EPERM"}',
-    ])
+    expect(lines).toEqual(['warn file I/O backend {"backend":"native","because":"io_uring is unavailable: EPERM"}'])
   })
 })
 

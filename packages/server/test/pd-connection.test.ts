@@ -1,6 +1,6 @@
 import { InProcessServers, inProcessRpc, noTelemetry } from '@stratakv/core'
 import { PdUnavailableError } from '@stratakv/grpc/pd-client'
-import { pdServices } from '@stratakv/pd-scheduler/edge'
+import { pdServices } from '@stratakv/pd-scheduler/service'
 import { PdConnection, silentLogger } from '@stratakv/server'
 import { seededRandom } from '@stratakv/testkit'
 import { expect, it } from 'vitest'

@@ -2,7 +2,7 @@ import {
   InProcessServers,
   inProcessRpc,
   type LockWait,
-  type LockWaitEnd,
+  type LockWaitResult,
   type LockWaits,
   noTelemetry,
   type Rpc,
@@ -15,13 +15,13 @@ import { BatchCommandsRequest, type BatchCommandsResponse } from '@stratakv/prot
 import { composeNode, defaultConfig } from '@stratakv/server'
 import { seededRandom, settled, simulatedClock } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { tikvService } from '../src/edge/tikv-service.ts'
+import { tikvService } from '../src/service/tikv-service.ts'
 import { bytes } from './support/test-node.ts'
 
 // KvPessimisticLock, message by message. The test decides how each wait for a lock ends.
 
 const address = 'store:1'
-let waits: { readonly wait: LockWait; readonly end: (end: LockWaitEnd) => void }[]
+let waits: { readonly wait: LockWait; readonly end: (end: LockWaitResult) => void }[]
 let context: kvrpcpb.Context
 let rpc: Rpc
 let close: () => Promise<void>
@@ -90,14 +90,14 @@ async function write(startVersion: bigint, key: string, value: string): Promise<
 describe('KvPessimisticLock', () => {
   it('returns only the requested information about the keys', async () => {
     await write(1n, 'a', 'v')
-    const said = async (fields: Partial<kvrpcpb.PessimisticLockRequest>) => {
+    const logged = async (fields: Partial<kvrpcpb.PessimisticLockRequest>) => {
       const { values, notFounds, errors, regionError } = await lock(5n, 'ab', fields)
       expect([errors, regionError]).toEqual([[], undefined])
       return { values, notFounds }
     }
-    expect(await said({})).toEqual({ values: [], notFounds: [] })
-    expect(await said({ returnValues: true })).toEqual({ values: [bytes('v'), bytes('')], notFounds: [false, true] })
-    expect(await said({ checkExistence: true })).toEqual({ values: [], notFounds: [false, true] })
+    expect(await logged({})).toEqual({ values: [], notFounds: [] })
+    expect(await logged({ returnValues: true })).toEqual({ values: [bytes('v'), bytes('')], notFounds: [false, true] })
+    expect(await logged({ checkExistence: true })).toEqual({ values: [], notFounds: [false, true] })
   })
 
   it('returns one error for all keys, in the field that clients check', async () => {
@@ -117,13 +117,13 @@ describe('KvPessimisticLock', () => {
 
   it('rejects invalid requests', async () => {
     const put = kvrpcpb.Mutation.create({ op: kvrpcpb.Op.Put, key: bytes('a'), value: bytes('v') })
-    const refused: [Partial<kvrpcpb.PessimisticLockRequest>, RegExp][] = [
+    const rejected: [Partial<kvrpcpb.PessimisticLockRequest>, RegExp][] = [
       [{ mutations: [toLock('a'), put] }, /cannot carry mutations of op 0/],
-      [{ startVersion: 0n }, /needs a start version/],
-      [{ primaryLock: bytes('') }, /needs a primary key/],
+      [{ startVersion: 0n }, /requires a start version/],
+      [{ primaryLock: bytes('') }, /requires a primary key/],
       [{ mutations: [toLock('k'.repeat(9000))] }, /KeyTooLarge/],
     ]
-    for (const [fields, text] of refused) expect((await lock(5n, 'a', fields)).errors[0]?.abort).toMatch(text)
+    for (const [fields, text] of rejected) expect((await lock(5n, 'a', fields)).errors[0]?.abort).toMatch(text)
     const elsewhere = { context: kvrpcpb.Context.create({ ...context, regionId: 99 }) }
     expect((await lock(5n, 'a', elsewhere)).regionError?.regionNotFound).toBeDefined()
     // A duplicated key is locked once and gets two results.
@@ -149,7 +149,7 @@ describe('a request that waits for a lock', () => {
   it('reports the lock holder, and returns the outcome of the wait', async () => {
     await lock(5n, 'a')
     const tagged = { context: { ...context, resourceGroupTag: bytes('tag') }, isFirstLock: true }
-    const ends: [LockWaitEnd, object][] = [
+    const ends: [LockWaitResult, object][] = [
       [{ type: 'timeout' }, { locked: { lockVersion: 5n } }],
       [
         { type: 'released', lockTs: 5n, commitTs: 8n },
@@ -207,8 +207,8 @@ describe('a request that waits for a lock', () => {
     await lock(5n, 'a')
     const client = new AbortController()
     const stream = rpc.stream(address, tikvMethods.batchCommands, { signal: client.signal })
-    const answered: number[] = []
-    stream.onMessage((message: BatchCommandsResponse) => answered.push(...message.requestIds))
+    const responded: number[] = []
+    stream.onMessage((message: BatchCommandsResponse) => responded.push(...message.requestIds))
     stream.onEnd(() => {})
     const get = kvrpcpb.GetRequest.create({ context, key: bytes('a'), version: 9n })
     const say = (requestIds: number[], requests: BatchCommandsRequest['requests']) =>
@@ -222,11 +222,11 @@ describe('a request that waits for a lock', () => {
     )
     say([3], [{ cmd: { case: 'get', value: get } }])
     await settled()
-    expect(answered).toEqual([3])
+    expect(responded).toEqual([3])
     waits[0]!.end({ type: 'timeout' })
     await settled()
     await settled()
-    expect(answered).toEqual([3, 1])
+    expect(responded).toEqual([3, 1])
     client.abort()
     await settled()
     expect(waits[1]!.wait.signal?.aborted).toBe(true)

@@ -1,4 +1,4 @@
-import type { HttpAnswer } from '@stratakv/core'
+import type { HttpResponse } from '@stratakv/core'
 import type { ProfileEntry } from '@stratakv/profiler'
 import { expect, it } from 'vitest'
 import { profilesHttp } from '../src/profiles-http.ts'
@@ -13,13 +13,13 @@ const entry: ProfileEntry = {
   byteCount: 4,
 }
 
-async function answer(target: string, method = 'GET'): Promise<HttpAnswer | undefined> {
+async function request(target: string, method = 'GET'): Promise<HttpResponse | undefined> {
   const { pathname: path, searchParams: query } = new URL(target, 'http://node')
-  const asked: unknown[] = []
+  const requested: unknown[] = []
   const handle = profilesHttp(async () => ({
     list: (given) => [{ ...entry, reason: JSON.stringify(given) }],
     read: async (given) => {
-      asked.push(given)
+      requested.push(given)
       return given.unixMs === entry.unixMs ? new TextEncoder().encode(JSON.stringify(given)) : undefined
     },
     covering: () => [entry, { ...entry, unixMs: 1 }, entry],
@@ -30,7 +30,7 @@ async function answer(target: string, method = 'GET'): Promise<HttpAnswer | unde
 
 it('lists the profiles that match the parameters', async () => {
   const chosen = async (query: string) => {
-    const { body } = (await answer(`/profiles${query}`))!
+    const { body } = (await request(`/profiles${query}`))!
     const { profiles } = JSON.parse(body as string) as { profiles: ProfileEntry[] }
     return JSON.parse(profiles[0]!.reason!)
   }
@@ -39,7 +39,7 @@ it('lists the profiles that match the parameters', async () => {
 })
 
 it('returns one profile, or an error', async () => {
-  const found = await answer('/profiles/data?kind=activity&thread=main&at=60000&duration=0')
+  const found = await request('/profiles/data?kind=activity&thread=main&at=60000&duration=0')
   expect(found).toMatchObject({ status: 200, contentType: 'text/plain; charset=utf-8' })
   expect(JSON.parse(new TextDecoder().decode(found!.body as Uint8Array))).toEqual({
     kind: 'activity',
@@ -47,37 +47,37 @@ it('returns one profile, or an error', async () => {
     unixMs: 60_000,
     durationMs: 0,
   })
-  expect((await answer('/profiles/data?kind=cpu&thread=main&at=1&duration=0'))?.status).toBe(404)
+  expect((await request('/profiles/data?kind=cpu&thread=main&at=1&duration=0'))?.status).toBe(404)
   for (const wrong of [
     '/profiles?from=yesterday',
     '/profiles?kind=mutex',
     '/profiles/data?kind=cpu',
     '/profiles?to=-1',
   ]) {
-    expect((await answer(wrong))?.status, wrong).toBe(400)
+    expect((await request(wrong))?.status, wrong).toBe(400)
   }
-  expect((await answer('/profiles', 'POST'))?.status).toBe(405)
-  expect(await answer('/profiles/other')).toBeUndefined()
+  expect((await request('/profiles', 'POST'))?.status).toBe(405)
+  expect(await request('/profiles/other')).toBeUndefined()
 })
 
 it('merges the profiles of a time range', async () => {
-  const found = await answer('/profiles/merged?from=0&to=9&kind=heap&thread=main')
+  const found = await request('/profiles/merged?from=0&to=9&kind=heap&thread=main')
   expect(JSON.parse(new TextDecoder().decode(found!.body as Uint8Array))).toEqual({
     from: 0,
     to: 9,
     kind: 'heap',
     thread: 'main',
   })
-  expect((await answer('/profiles/merged?from=0&to=5'))?.status).toBe(404)
-  expect((await answer('/profiles/merged?from=0'))?.status).toBe(400)
-  expect((await answer('/profiles/merged?from=0&to=9&kind=activity'))?.status).toBe(400)
+  expect((await request('/profiles/merged?from=0&to=5'))?.status).toBe(404)
+  expect((await request('/profiles/merged?from=0'))?.status).toBe(400)
+  expect((await request('/profiles/merged?from=0&to=9&kind=activity'))?.status).toBe(400)
 })
 
 it('concatenates the profiles of a time range, skipping deleted ones', async () => {
-  const { body } = (await answer('/profiles/files?from=0&to=9&kind=heap'))!
+  const { body } = (await request('/profiles/files?from=0&to=9&kind=heap'))!
   const file = new TextEncoder().encode(JSON.stringify(entry))
   expect(body).toEqual(Uint8Array.of(0, 0, 0, file.length, ...file, 0, 0, 0, file.length, ...file))
-  expect((await answer('/profiles/files?from=0'))?.status).toBe(400)
+  expect((await request('/profiles/files?from=0'))?.status).toBe(400)
 })
 
 it('a node serves its profiles to the dashboard', async () => {

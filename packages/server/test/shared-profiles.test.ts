@@ -5,10 +5,10 @@ it('a store whose process is profiled by another store names that store', async 
   await using recording = await serveTestNode({}, { profiling: true })
   await using other = await serveTestNode({}, { profiling: recording.node })
   for (const path of ['/profiles', '/profiles/files', '/debug/pprof/heap']) {
-    const answer = await fetch(`http://${other.endpoints.status}${path}`)
-    expect(answer.status).toBe(501)
-    expect(await answer.text()).toContain(`with store ${recording.route.storeId}, whose profiles`)
+    const response = await fetch(`http://${other.endpoints.status}${path}`)
+    expect(response.status).toBe(501)
+    expect(await response.text()).toContain(`with store ${recording.route.storeId}, whose profiles`)
     // Without this header, go tool pprof does not show the text.
-    expect(answer.headers.get('x-go-pprof')).toBe('1')
+    expect(response.headers.get('x-go-pprof')).toBe('1')
   }
 })

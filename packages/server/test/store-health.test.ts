@@ -1,4 +1,4 @@
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { seededRandom, settled, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { systemLoopDelay } from '../src/loop-delay.ts'
@@ -30,7 +30,7 @@ describe('slow score', () => {
 
   it('stays between 1 and 100 for any input', () => {
     const random = seededRandom(1)
-    for (const value of scores(...Array.from({ length: 1000 }, () => below(random, 31)))) {
+    for (const value of scores(...Array.from({ length: 1000 }, () => randomBelow(random, 31)))) {
       expect(value).toBeGreaterThanOrEqual(1)
       expect(value).toBeLessThanOrEqual(100)
     }

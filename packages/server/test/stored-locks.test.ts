@@ -47,7 +47,7 @@ it('lists the locks of the regions that the store leads, the oldest transaction 
     [3, 5n],
     [1, 7n],
   ])
-  expect(counts).toEqual({ foundCount: 3, isWhole: true })
+  expect(counts).toEqual({ foundCount: 3, isComplete: true })
 })
 
 it('keeps the oldest of very many locks', async () => {
@@ -73,7 +73,7 @@ it('lists the lock that a crashed client left on disk', async () => {
   )
   const report = async () => (await (await fetch(`http://${served.endpoints.status}/locks`)).json()) as LocksReport
   // A write is acknowledged slightly before it is applied to the engine.
-  await expect.poll(report).toMatchObject({ lock_count: 1, is_whole: true })
+  await expect.poll(report).toMatchObject({ lock_count: 1, is_complete: true })
   expect((await report()).locks).toEqual([
     {
       region_id: served.route.context.regionId,

@@ -6,9 +6,9 @@ import { expect, it } from 'vitest'
 import { anyPorts, rawPut, serveTestNode } from './support/test-node.ts'
 
 /** Sends a request to the status port, and returns the response's status and body. */
-async function ask(status: string | undefined, method: string, path: string, body?: string) {
-  const answer = await fetch(`http://${status}${path}`, { method, ...(body === undefined ? {} : { body }) })
-  return [answer.status, await answer.text()] as const
+async function send(status: string | undefined, method: string, path: string, body?: string) {
+  const response = await fetch(`http://${status}${path}`, { method, ...(body === undefined ? {} : { body }) })
+  return [response.status, await response.text()] as const
 }
 
 it("GET /region/{id} returns the region's metadata and Raft status", async () => {
@@ -16,7 +16,7 @@ it("GET /region/{id} returns the region's metadata and Raft status", async () =>
   await rawPut(served.store, served.route, 'k', 'v')
   const { regionId, peer } = served.route.context
   const { status } = served.endpoints
-  const [code, text] = await ask(status, 'GET', `/region/${regionId}`)
+  const [code, text] = await send(status, 'GET', `/region/${regionId}`)
   expect(code).toBe(200)
   const report = JSON.parse(text)
   expect(report).toMatchObject({
@@ -36,9 +36,9 @@ it("GET /region/{id} returns the region's metadata and Raft status", async () =>
   expect(raft.voters[String(peer!.id)]).toMatchObject({ matched: raft.hard_state.commit, pending_snapshot: 0 })
   expect(applied).toMatchObject({ applied_index: raft.applied, truncated_state: { index: 5, term: 5 } })
 
-  expect(await ask(status, 'GET', '/region/4242')).toEqual([404, 'region(4242) not found\n'])
-  expect((await ask(status, 'GET', '/region/99999999999999999999'))[0]).toBe(400)
-  expect((await ask(status, 'GET', '/region/one'))[0]).toBe(404)
+  expect(await send(status, 'GET', '/region/4242')).toEqual([404, 'region(4242) not found\n'])
+  expect((await send(status, 'GET', '/region/99999999999999999999'))[0]).toBe(400)
+  expect((await send(status, 'GET', '/region/one'))[0]).toBe(404)
 })
 
 it("PUT /log-level changes a store's log level", async () => {
@@ -47,13 +47,13 @@ it("PUT /log-level changes a store's log level", async () => {
   await using served = await serveTestNode({}, { logger })
   const { status } = served.endpoints
   for (const level of ['debug', 'warning', 'critical']) {
-    expect(await ask(status, 'PUT', '/log-level', `{"log-level": "${level}"}`)).toEqual([200, ''])
+    expect(await send(status, 'PUT', '/log-level', `{"log-level": "${level}"}`)).toEqual([200, ''])
   }
   expect(levels).toEqual(['debug', 'warn', 'fatal'])
   for (const wrong of ['', 'null', '"debug"', '{"log-level": "loud"}', '{"log-level": "constructor"}']) {
-    expect((await ask(status, 'PUT', '/log-level', wrong))[0], wrong).toBe(400)
+    expect((await send(status, 'PUT', '/log-level', wrong))[0], wrong).toBe(400)
   }
-  expect((await ask(status, 'GET', '/log-level'))[0]).toBe(405)
+  expect((await send(status, 'GET', '/log-level'))[0]).toBe(405)
 })
 
 it('PUT /config/reload applies the online keys that changed in the file', async () => {
@@ -63,12 +63,12 @@ it('PUT /config/reload applies the online keys that changed in the file', async 
   await using served = await serveTestNode(anyPorts, { configFile })
   const { status } = served.endpoints
   await writeFile(configFile, '[pessimistic-txn]\npipelined = false\n[storage]\nmax-key-size = "1KiB"\n')
-  const answer = await ask(status, 'PUT', '/config/reload')
-  expect(answer).toEqual([200, expect.stringMatching(/^not taken, because .*: .*\bstorage\.max-key-size\b/)])
+  const response = await send(status, 'PUT', '/config/reload')
+  expect(response).toEqual([200, expect.stringMatching(/^not applied, because .*: .*\bstorage\.max-key-size\b/)])
   const { config } = served.node
   expect([config['pessimistic-txn.pipelined'], config['storage.max-key-size']]).toEqual([false, 8192])
   await writeFile(configFile, '[pessimistic-txn]\npipelined = "perhaps"\n')
-  const [code, text] = await ask(status, 'PUT', '/config/reload')
+  const [code, text] = await send(status, 'PUT', '/config/reload')
   expect([code, text]).toEqual([500, expect.stringMatching(/^failed to update, error: .*pipelined/)])
   expect(served.node.config['pessimistic-txn.pipelined']).toBe(false)
   await rm(directory, { recursive: true })
@@ -76,7 +76,7 @@ it('PUT /config/reload applies the online keys that changed in the file', async 
 
 it('PUT /config/reload needs a file', async () => {
   await using served = await serveTestNode()
-  const [code, text] = await ask(served.endpoints.status, 'PUT', '/config/reload')
+  const [code, text] = await send(served.endpoints.status, 'PUT', '/config/reload')
   expect([code, text]).toEqual([500, 'failed to update, error: this node has no configuration file\n'])
-  expect((await ask(served.endpoints.status, 'GET', '/config/reload'))[0]).toBe(405)
+  expect((await send(served.endpoints.status, 'GET', '/config/reload'))[0]).toBe(405)
 })

@@ -121,12 +121,12 @@ describe('a node with security.*', () => {
     const other = await authority.issue({ name: 'other' })
     const foreign = await (await createAuthority('another authority')).issue({ name: 'app' })
     const statusOf = async (path: string, own: object) => (await get(endpoints.status!, path, own)).status
-    const answers = {
+    const responses = {
       '/metrics': [200, 200, 401, 401],
       '/locks': [200, 403, 401, 401],
       '/dashboard/sign-in': [200, 200, 200, 200],
     }
-    for (const [path, expected] of Object.entries(answers)) {
+    for (const [path, expected] of Object.entries(responses)) {
       const got = [{ cert, key }, other, foreign, {}].map((own) => statusOf(path, own))
       expect(await Promise.all(got), path).toEqual(expected)
     }
@@ -136,13 +136,13 @@ describe('a node with security.*', () => {
   })
 
   it('does not serve with an incomplete configuration or missing files', async () => {
-    const refused = [
+    const rejected = [
       { config: { 'security.cert-path': server['security.cert-path'] }, error: ConfigValueError },
       { config: { 'security.ca-path': server['security.ca-path'] }, error: ConfigValueError },
       { config: { 'security.cert-allowed-cn': ['app'] }, error: ConfigValueError },
       { config: { ...server, 'security.key-path': directory.path('missing.key') }, error: SecurityFilesError },
     ]
-    for (const { config, error } of refused) {
+    for (const { config, error } of rejected) {
       const start = async () => {
         await using broken = await StorageNode.open({ config: { ...anyPorts, ...config } })
         await broken.serve()

@@ -4,11 +4,11 @@ import { maxTimestamp, noTelemetry } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import * as pb from '@stratakv/proto/kvrpcpb'
 import { faultyRpc, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
-import { createTwinChecksum } from '@stratakv/wasm'
+import { createReferenceChecksum } from '@stratakv/wasm'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { v2OnV1 } from '../src/api-move/v2-on-v1.ts'
-import { rawCommands } from '../src/edge/raw-commands.ts'
-import { txnCommands } from '../src/edge/txn-commands.ts'
+import { v2OnV1 } from '../src/api-migration/v2-on-v1.ts'
+import { rawCommands } from '../src/service/raw-commands.ts'
+import { txnCommands } from '../src/service/txn-commands.ts'
 import { openTestCluster, type TestCluster } from './client-txn/test-cluster.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
@@ -29,7 +29,7 @@ let kv: ReturnType<typeof txnCommands>
 
 beforeEach(async () => {
   clock = simulatedClock()
-  cluster = await openTestCluster({ clock, random: seededRandom(1) }, { takesOffers: true })
+  cluster = await openTestCluster({ clock, random: seededRandom(1) }, { allowsAsyncCommit: true })
   kv = txnCommands(cluster.storage, rethrow)
 })
 afterEach(() => cluster.close())
@@ -265,7 +265,7 @@ it.each([
 
 it('rejects a compare-and-delete of API V2 during the migration instead of storing an empty value', async () => {
   const client = () => expect.unreachable('the request must not be forwarded')
-  const raw = rawCommands(v2OnV1({ kv: cluster.kv, checksum: createTwinChecksum(), client }), rethrow)
+  const raw = rawCommands(v2OnV1({ kv: cluster.kv, checksum: createReferenceChecksum(), client }), rethrow)
   const fields = { context: { ...context, apiVersion: pb.APIVersion.V2 }, key: bytes('r\0\0\0k'), delete: true }
   expect((await raw.rawCompareAndSwap(pb.RawCASRequest.create(fields))).error).toContain('delete is not supported')
 })

@@ -129,9 +129,9 @@ describe('two-phase commit', () => {
   })
 
   it("falls back to two phases, returning zero timestamps, above the client's max_commit_ts", async () => {
-    const asked = { useAsyncCommit: true, tryOnePc: true, secondaries: [bytes('b')], maxCommitTs: 100n }
-    const answer = await prewrite(10n, [put('a', '1'), put('b', '2')], asked)
-    expect(answer).toMatchObject({ errors: [], regionError: undefined, minCommitTs: 0n, onePcCommitTs: 0n })
+    const requested = { useAsyncCommit: true, tryOnePc: true, secondaries: [bytes('b')], maxCommitTs: 100n }
+    const response = await prewrite(10n, [put('a', '1'), put('b', '2')], requested)
+    expect(response).toMatchObject({ errors: [], regionError: undefined, minCommitTs: 0n, onePcCommitTs: 0n })
     // The locks are ordinary ones, so they are resolved through their primary.
     const { error } = await get('b', 11n)
     expect(error!.locked).toMatchObject({ useAsyncCommit: false, secondaries: [] })

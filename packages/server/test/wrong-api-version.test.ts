@@ -9,7 +9,7 @@ const { V1, V2 } = kvrpcpb.APIVersion
 const city = keyspaceKey('raw', 0, bytes('city'))
 
 /** Returns the error of a raw put, or '' on success. */
-async function putting(
+async function putError(
   { store, route }: ServedTestNode,
   apiVersion: kvrpcpb.APIVersion,
   fields: Partial<kvrpcpb.RawPutRequest>,
@@ -28,7 +28,7 @@ async function got({ store, route }: ServedTestNode, apiVersion: kvrpcpb.APIVers
 }
 
 /** Returns the error of a prewrite, or '' on success. */
-async function prewriting(
+async function prewriteError(
   { store, route }: ServedTestNode,
   apiVersion: kvrpcpb.APIVersion,
   key: Uint8Array,
@@ -51,14 +51,14 @@ const withV2: Partial<Config> = { 'storage.api-version': 2, 'storage.enable-ttl'
 describe('a node with API V1', () => {
   it('rejects V2 clients and TTLs, and keeps its data', async () => {
     await using node = await serveTestNode(withV1)
-    expect(await putting(node, V1, { key: city })).toBe('')
-    expect(await putting(node, V2, { key: city, value: bytes('Bonn') })).toBe(
+    expect(await putError(node, V1, { key: city })).toBe('')
+    expect(await putError(node, V2, { key: city, value: bytes('Bonn') })).toBe(
       'Api version in request does not match with TiKV storage, cmd: raw_put, storage: V1, request: V2',
     )
-    expect(await putting(node, V1, { key: city, value: bytes('Bonn'), ttl: 100 })).toBe(
+    expect(await putError(node, V1, { key: city, value: bytes('Bonn'), ttl: 100 })).toBe(
       'ttl is not enabled, but get put request with ttl',
     )
-    expect(await prewriting(node, V2, keyspaceKey('txn', 0, bytes('city')))).toMatch(/^Error\(ApiVersionNotMatched/)
+    expect(await prewriteError(node, V2, keyspaceKey('txn', 0, bytes('city')))).toMatch(/^Error\(ApiVersionNotMatched/)
     expect(await got(node, V1, city)).toBe('Ulm')
   })
 })
@@ -66,11 +66,11 @@ describe('a node with API V1', () => {
 describe('a node with API V1 and TTL', () => {
   it('rejects transactions and V2 clients, and keeps its data', async () => {
     await using node = await serveTestNode(withTtl)
-    expect(await putting(node, V1, { key: city, ttl: 100 })).toBe('')
-    expect(await putting(node, V2, { key: city, value: bytes('Bonn') })).toBe(
+    expect(await putError(node, V1, { key: city, ttl: 100 })).toBe('')
+    expect(await putError(node, V2, { key: city, value: bytes('Bonn') })).toBe(
       'Api version in request does not match with TiKV storage, cmd: raw_put, storage: V1ttl, request: V2',
     )
-    expect(await prewriting(node, V1, city)).toMatch(/^Error\(ApiVersionNotMatched/)
+    expect(await prewriteError(node, V1, city)).toMatch(/^Error\(ApiVersionNotMatched/)
     expect(await got(node, V1, city)).toBe('Ulm')
   })
 })
@@ -78,25 +78,25 @@ describe('a node with API V1 and TTL', () => {
 describe('a node with API V2', () => {
   it('rejects raw V1 clients and keys of other modes, and keeps its data', async () => {
     await using node = await serveTestNode(withV2)
-    expect(await putting(node, V2, { key: city, ttl: 100 })).toBe('')
-    expect(await putting(node, V1, { key: city, value: bytes('Bonn') })).toBe(
+    expect(await putError(node, V2, { key: city, ttl: 100 })).toBe('')
+    expect(await putError(node, V1, { key: city, value: bytes('Bonn') })).toBe(
       'Api version in request does not match with TiKV storage, cmd: raw_put, storage: V2, request: V1',
     )
     const outside = 'Key mode mismatched with the request mode, cmd: raw_put, storage: V2, key: '
-    expect(await putting(node, V2, { key: bytes('city') })).toBe(`${outside}63697479`)
-    expect(await putting(node, V2, { key: keyspaceKey('txn', 0, bytes('c')) })).toBe(`${outside}7800000063`)
-    expect(await putting(node, V2, { key: city, cf: 'default' })).toBe('cf is deprecated in API V2, cf name: default')
+    expect(await putError(node, V2, { key: bytes('city') })).toBe(`${outside}63697479`)
+    expect(await putError(node, V2, { key: keyspaceKey('txn', 0, bytes('c')) })).toBe(`${outside}7800000063`)
+    expect(await putError(node, V2, { key: city, cf: 'default' })).toBe('cf is deprecated in API V2, cf name: default')
     expect(await got(node, V2, city)).toBe('Ulm')
   })
 
   it('lets V1 transactions write only TiDB’s keys, and V2 transactions only their own', async () => {
     await using node = await serveTestNode(withV2)
-    const refused = /^Error\(InvalidKeyMode/
-    expect(await prewriting(node, V1, bytes('t_orders'))).toBe('')
-    expect(await prewriting(node, V1, bytes('orders'))).toMatch(refused)
-    expect(await prewriting(node, V1, keyspaceKey('txn', 0, bytes('orders')))).toMatch(refused)
-    expect(await prewriting(node, V2, keyspaceKey('txn', 0, bytes('orders')))).toBe('')
-    expect(await prewriting(node, V2, bytes('t_orders'))).toMatch(refused)
-    expect(await prewriting(node, V2, city)).toMatch(refused)
+    const rejected = /^Error\(InvalidKeyMode/
+    expect(await prewriteError(node, V1, bytes('t_orders'))).toBe('')
+    expect(await prewriteError(node, V1, bytes('orders'))).toMatch(rejected)
+    expect(await prewriteError(node, V1, keyspaceKey('txn', 0, bytes('orders')))).toMatch(rejected)
+    expect(await prewriteError(node, V2, keyspaceKey('txn', 0, bytes('orders')))).toBe('')
+    expect(await prewriteError(node, V2, bytes('t_orders'))).toMatch(rejected)
+    expect(await prewriteError(node, V2, city)).toMatch(rejected)
   })
 })

@@ -1,5 +1,5 @@
 import {
-  type AdmissionRefusal,
+  type AdmissionRejection,
   type Instant,
   isPromise,
   type MaybePromise,
@@ -56,11 +56,11 @@ export class CommandAdmission {
 
   /** Counts the command as in flight until `leave`, or returns the error to reject it with. */
   enter(command: Admitted, priority: 'normal' | 'high'): ServerIsBusyError | undefined {
-    const refusal = this.#refusalOf(command, priority)
-    if (refusal !== undefined) return this.#tooBusy(command, refusal)
+    const rejection = this.#checkAdmission(command, priority)
+    if (rejection !== undefined) return this.#tooBusy(command, rejection)
     this.#pendingBytes += command.writeBytes
     this.#pendingCount++
-    this.showPending()
+    this.updatePendingMetrics()
     return undefined
   }
 
@@ -69,7 +69,7 @@ export class CommandAdmission {
     this.#pendingCount--
   }
 
-  showPending(): void {
+  updatePendingMetrics(): void {
     this.#metrics.commandCount.set(this.#pendingCount)
     this.#metrics.writingBytes.set(this.#pendingBytes)
   }
@@ -81,22 +81,22 @@ export class CommandAdmission {
   charge(command: Admitted, writeBytes: number, deadline: Instant): MaybePromise<ServerIsBusyError | undefined> {
     const { admission, clock } = this.#deps
     const verdict = admission.charge(writeBytes, deadline, command.purpose)
-    if (!isPromise(verdict)) return this.#errorOf(command, verdict)
+    if (!isPromise(verdict)) return this.#toError(command, verdict)
     const since = clock.now()
     return verdict.then((end) => {
       const waitMs = clock.now() - since
       // Timers take at least 1 ms, so anything shorter was only a resolved promise, not throttling.
       if (waitMs >= 1) this.#metrics.throttleSeconds.observe(waitMs / 1000)
-      return this.#errorOf(command, end)
+      return this.#toError(command, end)
     })
   }
 
-  #errorOf(command: Admitted, verdict: ChargeVerdict): ServerIsBusyError | undefined {
+  #toError(command: Admitted, verdict: ChargeVerdict): ServerIsBusyError | undefined {
     if (verdict === 'charged') return undefined
     return verdict === 'deadline' ? new ServerIsBusyError('deadline is exceeded') : this.#tooBusy(command, verdict)
   }
 
-  #refusalOf({ purpose }: Admitted, priority: 'normal' | 'high'): AdmissionRefusal | undefined {
+  #checkAdmission({ purpose }: Admitted, priority: 'normal' | 'high'): AdmissionRejection | undefined {
     const { maxPendingCommandCount, pendingWriteThresholdBytes } = this.#options
     if (this.#pendingCount >= maxPendingCommandCount) return { retryAfterMs: 0 }
     if (priority === 'high') return undefined
@@ -106,7 +106,7 @@ export class CommandAdmission {
     return verdict === 'go' ? undefined : verdict
   }
 
-  #tooBusy(command: Admitted, { retryAfterMs }: AdmissionRefusal): ServerIsBusyError {
+  #tooBusy(command: Admitted, { retryAfterMs }: AdmissionRejection): ServerIsBusyError {
     this.#metrics.tooBusy.add(1, command.name)
     return new ServerIsBusyError('scheduler is busy', retryAfterMs)
   }

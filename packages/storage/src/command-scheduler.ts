@@ -34,8 +34,8 @@ import {
 import type { KeyGuard } from './concurrency-manager.ts'
 import { CommandCancelledError } from './errors.ts'
 import { createLatches, type Latches, type LatchTicket } from './latches.ts'
-import { beginLockRemoval, tellWaiting } from './lock-release.ts'
-import { type WriteTimer, writeTimers } from './raft-times.ts'
+import { beginLockRemoval, wakeUpWaiters } from './lock-release.ts'
+import { type WriteTimer, writeTimers } from './raft-metrics.ts'
 import { type SchedulerMetrics, type SchedulerStage, schedulerMetrics } from './scheduler-metrics.ts'
 import type { WriteWaits } from './slow-writes.ts'
 
@@ -54,7 +54,7 @@ const defaultDeadlineMs = 24 * 60 * 60 * 1000
 
 /** A command, or changes passed to {@link CommandScheduler.write}. */
 type Work<R> = Omit<WriteCommand<R>, 'process'> &
-  (Pick<WriteCommand<R>, 'process'> | { readonly decided: WriteResult<R> })
+  (Pick<WriteCommand<R>, 'process'> | { readonly precomputed: WriteResult<R> })
 
 /** A command's wait for its latches. */
 interface Wait {
@@ -98,7 +98,7 @@ interface Task<R> {
   /** True once a write of this command has been submitted to the Kv. */
   hasWritten: boolean
   /** True if the caller already has a response (usually "outcome unknown") while the Kv write is still in flight. */
-  isAnswered: boolean
+  hasResponded: boolean
   done: boolean
 }
 
@@ -133,7 +133,7 @@ export class CommandScheduler {
   readonly #ready: (() => void)[] = []
   #draining = false
   /** Number of commands in flight whose callers already have a response: see `Task.hasResponded`. */
-  #answeredCount = 0
+  #respondedCount = 0
   #writtenBytes = 0
   #submittedCount = 0
   /** Callers of `awaitInFlight`. Each is called with the sequence number of every task that ends. */
@@ -173,8 +173,11 @@ export class CommandScheduler {
   write(name: string, kv: KvContext, changes: readonly Modify[], options: PlainWriteOptions = {}): Promise<void> {
     const { latchKeys = [], writer } = options
     const writeBytes = changesBytes(changes)
-    const decided: WriteResult<void> = { changes, response: undefined, ...(writer && { writer }) }
-    return this.#submit({ name, kv, latchKeys, writeBytes, purpose: 'normal', isHighPriority: false, decided }, options)
+    const precomputed: WriteResult<void> = { changes, response: undefined, ...(writer && { writer }) }
+    return this.#submit(
+      { name, kv, latchKeys, writeBytes, purpose: 'normal', isHighPriority: false, precomputed },
+      options,
+    )
   }
 
   /** Resolves when all commands that are in flight now have ended, including writes whose callers have timed out. */
@@ -224,11 +227,11 @@ export class CommandScheduler {
 
   /** True when every caller has a response. */
   get #isIdle(): boolean {
-    return this.#admission.pendingCount === this.#answeredCount
+    return this.#admission.pendingCount === this.#respondedCount
   }
 
-  #tellIfIdle(): void {
-    if (this.#closed && this.#isIdle) for (const tell of this.#onIdle.splice(0)) tell()
+  #notifyIfIdle(): void {
+    if (this.#closed && this.#isIdle) for (const notify of this.#onIdle.splice(0)) notify()
   }
 
   #submit<R>(work: Work<R>, options: ExecuteOptions): Promise<R> {
@@ -251,8 +254,8 @@ export class CommandScheduler {
           : new ServerIsBusyError('scheduler is busy'),
       )
     }
-    const refusal = this.#admission.enter(work, priority)
-    if (refusal !== undefined) return Promise.reject(refusal)
+    const rejection = this.#admission.enter(work, priority)
+    if (rejection !== undefined) return Promise.reject(rejection)
     this.#heapBytes += heapBytes
     return new Promise<R>((resolve, reject) => {
       const startedAt = this.#deps.clock.now()
@@ -274,7 +277,7 @@ export class CommandScheduler {
         locks: undefined,
         removal: undefined,
         hasWritten: false,
-        isAnswered: false,
+        hasResponded: false,
         done: false,
       }
       this.#guard(task, () => this.#latch(task))
@@ -354,9 +357,9 @@ export class CommandScheduler {
 
   #run<R>(task: Task<R>): void {
     const { work } = task
-    if (this.#refused(task)) return
-    if ('decided' in work) {
-      this.#decided(task, work.decided)
+    if (this.#failIfCancelled(task)) return
+    if ('precomputed' in work) {
+      this.#handleResult(task, work.precomputed)
       return
     }
     this.#step(
@@ -375,7 +378,7 @@ export class CommandScheduler {
   }
 
   #process<R>(task: Task<R>, snapshot: KvSnapshot, process: () => MaybePromise<WriteResult<R>>): void {
-    if (this.#refused(task)) {
+    if (this.#failIfCancelled(task)) {
       snapshot.release()
       return
     }
@@ -395,7 +398,7 @@ export class CommandScheduler {
         task.guards = result.keyGuards ?? []
         if (result.addsData) task.target = { ...task.target, addsData: true }
         snapshot.release()
-        this.#decided(task, result)
+        this.#handleResult(task, result)
       },
       (error) => {
         snapshot.release()
@@ -404,12 +407,12 @@ export class CommandScheduler {
     )
   }
 
-  #decided<R>(task: Task<R>, result: WriteResult<R>): void {
+  #handleResult<R>(task: Task<R>, result: WriteResult<R>): void {
     if (result.changes.length === 0) {
-      this.#settled(task, result)
+      this.#completeRound(task, result)
       return
     }
-    if (this.#refused(task)) return
+    if (this.#failIfCancelled(task)) return
     const writeBytes = changesBytes(result.changes)
     const { raftEntryMaxBytes } = this.#options
     if (writeBytes > raftEntryMaxBytes) {
@@ -421,9 +424,9 @@ export class CommandScheduler {
       task,
       'flowControlMs',
       () => this.#admission.charge(task.work, writeBytes, deadline),
-      (refusal) => {
-        if (refusal !== undefined) {
-          this.#fail(task, refusal)
+      (rejection) => {
+        if (rejection !== undefined) {
+          this.#fail(task, rejection)
           return
         }
         task.refundableBytes = writeBytes
@@ -434,21 +437,21 @@ export class CommandScheduler {
   }
 
   #write<R>(task: Task<R>, result: WriteResult<R>): void {
-    if (this.#refused(task)) return
+    if (this.#failIfCancelled(task)) return
     this.#count(task.work, 'write')
     this.#metrics.keysWritten.observe(result.changes.length, task.work.name)
-    if (result.released !== undefined) tellWaiting(this.#lockWaits, result.released)
+    if (result.released !== undefined) wakeUpWaiters(this.#lockWaits, result.released)
     task.hasWritten = true
     const chargedBytes = task.refundableBytes
     task.refundableBytes = 0
-    const overdue = this.#answerWhenOverdue(task)
+    const overdue = this.#respondAtDeadline(task)
     const timer = this.#timeWrite()
     const onStage = (stage: WriteStage) => {
       timer.reached(stage)
       if (stage !== result.respondAt) return
       overdue?.cancel()
       task.resolve(result.response)
-      this.#answered(task)
+      this.#markResponded(task)
     }
     this.#step(
       task,
@@ -464,7 +467,7 @@ export class CommandScheduler {
         this.#endRemoval(task, 'finish')
         this.#count(task.work, 'write_finish')
         this.#writtenBytes += chargedBytes
-        this.#settled(task, result)
+        this.#completeRound(task, result)
       },
       (thrown) => {
         task.waits.logMs += timer.end(thrown)
@@ -485,22 +488,22 @@ export class CommandScheduler {
    * Reports an unknown outcome to the client at its deadline. The task keeps running, and holds its latches, until the
    * Kv responds. Otherwise another command could act on a snapshot without this write, which may still be applied.
    */
-  #answerWhenOverdue<R>(task: Task<R>): Timer | undefined {
+  #respondAtDeadline<R>(task: Task<R>): Timer | undefined {
     const { clock } = this.#deps
     const { deadline } = task.options
     if (deadline === undefined) return undefined
     return clock.after(deadline - clock.now(), () => {
       task.reject(new WriteOutcomeUnknownError(task.work.kv.regionId, 'deadline'))
-      this.#answered(task)
+      this.#markResponded(task)
     })
   }
 
   /** Records that the caller received its response before the Kv write completed. */
-  #answered<R>(task: Task<R>): void {
-    if (task.isAnswered) return
-    task.isAnswered = true
-    this.#answeredCount++
-    this.#tellIfIdle()
+  #markResponded<R>(task: Task<R>): void {
+    if (task.hasResponded) return
+    task.hasResponded = true
+    this.#respondedCount++
+    this.#notifyIfIdle()
   }
 
   #endRemoval<R>(task: Task<R>, end: keyof LockRemoval): void {
@@ -510,7 +513,7 @@ export class CommandScheduler {
   }
 
   /** Completes a round whose changes are applied. */
-  #settled<R>(task: Task<R>, result: WriteResult<R>): void {
+  #completeRound<R>(task: Task<R>, result: WriteResult<R>): void {
     this.#releaseGuards(task)
     if (!result.continue) {
       task.resolve(result.response)
@@ -541,28 +544,28 @@ export class CommandScheduler {
     if (this.#barriers.size > 0) for (const barrier of this.#barriers) barrier(task.sequence)
     this.#admission.leave(task.work)
     this.#heapBytes -= task.heapBytes
-    if (task.isAnswered) this.#answeredCount--
+    if (task.hasResponded) this.#respondedCount--
     try {
       this.#endWait(task)
       // A removal is still pending here only after a bug, in which case the outcome of the write is unknown.
       this.#endRemoval(task, 'finish')
       this.#releaseGuards(task)
       if (task.refundableBytes > 0) this.#deps.admission.refund(task.refundableBytes)
-      this.#admission.showPending()
+      this.#admission.updatePendingMetrics()
       const durationMs = this.#deps.clock.now() - task.startedAt
       this.#metrics.commandSeconds.observe(durationMs / 1000, task.work.name)
-      this.#tellIfSlow(task, durationMs)
+      this.#reportIfSlow(task, durationMs)
     } finally {
       // Release even after an error, because other commands may be waiting for these latches.
       task.ticket?.release()
-      this.#tellIfIdle()
+      this.#notifyIfIdle()
     }
   }
 
-  #tellIfSlow<R>({ work, startedAt, waits, isAnswered }: Task<R>, durationMs: number): void {
+  #reportIfSlow<R>({ work, startedAt, waits, hasResponded }: Task<R>, durationMs: number): void {
     const { slowWrites } = this.#deps
     // A caller that already has its response did not wait for the rest of the write.
-    if (slowWrites === undefined || isAnswered || durationMs < slowWrites.thresholdMs) return
+    if (slowWrites === undefined || hasResponded || durationMs < slowWrites.thresholdMs) return
     slowWrites.add({ name: work.name, regionId: work.kv.regionId, startedAt, durationMs, waits })
   }
 
@@ -574,11 +577,11 @@ export class CommandScheduler {
     try {
       part()
     } catch (error) {
-      this.#broken(task, error)
+      this.#onInternalError(task, error)
     }
   }
 
-  #broken<R>(task: Task<R>, error: unknown): void {
+  #onInternalError<R>(task: Task<R>, error: unknown): void {
     // No-op if the client already has a response.
     task.reject(task.hasWritten ? unknownOutcome(task, error) : error)
     if (task.done) return
@@ -604,7 +607,7 @@ export class CommandScheduler {
    * Fails the task if its deadline has passed, its client has cancelled or the scheduler is closed. Returns true if it
    * did.
    */
-  #refused<R>(task: Task<R>): boolean {
+  #failIfCancelled<R>(task: Task<R>): boolean {
     const { deadline, signal } = task.options
     if (this.#closed) this.#fail(task, new ClosedError('scheduler'))
     else if (signal?.aborted) this.#fail(task, new CommandCancelledError(task.work.name))
@@ -651,7 +654,7 @@ export class CommandScheduler {
           failed(error)
         },
       )
-      .catch((error) => this.#broken(task, error))
+      .catch((error) => this.#onInternalError(task, error))
   }
 
   #count(work: Work<unknown>, stage: SchedulerStage): void {

@@ -12,7 +12,7 @@ export interface KeyGuard {
   release(): void
 }
 
-/** Throws to refuse the read. */
+/** Throws to reject the read. */
 export type LockCheck = (lock: Lock, key: Uint8Array) => void
 
 /**

@@ -6,20 +6,20 @@ export function withCursor<T>(
   cursor: EngineIterator,
   body: (cursor: EngineIterator) => MaybePromise<T>,
 ): MaybePromise<T> {
-  let answer: MaybePromise<T>
+  let result: MaybePromise<T>
   try {
-    answer = body(cursor)
+    result = body(cursor)
   } catch (error) {
     cursor.close()
     throw error
   }
-  if (isPromise(answer)) return answer.finally(() => cursor.close())
+  if (isPromise(result)) return result.finally(() => cursor.close())
   cursor.close()
-  return answer
+  return result
 }
 
 /** Number of entries visited between clock checks. */
-const entriesPerLook = 64
+const entriesPerClockCheck = 64
 
 /** Visits all entries within the cursor's bounds, in the given order, until `visit` returns false. Pauses between slices. */
 export function walk(
@@ -40,7 +40,7 @@ export function walk(
       }
       if (!moved || !visit(cursor.key, cursor.value)) return false
       moved = order === 'ascending' ? cursor.next() : cursor.prev()
-      if (++visitedCount % entriesPerLook === 0) return true
+      if (++visitedCount % entriesPerClockCheck === 0) return true
     }
   })
 }

@@ -4,6 +4,8 @@
  *
  * @packageDocumentation
  */
+
+export type { BatchTsoProviderOptions } from './batch-tso-provider.ts'
 export type { CommandEnv, ReleasedLocks, WriteCommand, WriteResult } from './command.ts'
 export type { CommandCounter } from './command-counter.ts'
 export { CommandScheduler } from './command-scheduler.ts'
@@ -16,7 +18,7 @@ export type {
 export { type CommitRequest, type CommitResponse, commitCommand } from './commands/commit.ts'
 export type {
   KeyToLock,
-  LockedKeyAnswer,
+  LockedKeyResult,
   PessimisticLockOptions,
   PessimisticLockRequest,
 } from './commands/pessimistic-lock.ts'
@@ -94,7 +96,7 @@ export type {
   RawScanRequest,
 } from './raw-request.ts'
 export type { RawRequests } from './raw-requests.ts'
-export { type LongRead, ReadTurns } from './read-turns.ts'
+export { type LongRead, ReadPool } from './read-pool.ts'
 export type {
   BatchGetRequest,
   DeleteRangeRequest,
@@ -116,4 +118,3 @@ export {
   type StorageDeps,
   type StorageOptions,
 } from './storage.ts'
-export type { TimestampStockOptions } from './timestamp-stock.ts'

@@ -76,7 +76,7 @@ export function createLatches(slotCount: number): Latches {
     ticket.held = true
   }
 
-  function leaveLine(ticket: Ticket): void {
+  function dequeue(ticket: Ticket): void {
     const slot = slots.get(ticket.slots[ticket.takenCount]!)
     assert(slot !== undefined, 'waiting for a latch that is not held')
     let before: Ticket | undefined
@@ -93,30 +93,30 @@ export function createLatches(slotCount: number): Latches {
   function release(ticket: Ticket): void {
     if (ticket.released) return
     ticket.released = true
-    if (!ticket.held) leaveLine(ticket)
+    if (!ticket.held) dequeue(ticket)
     ticket.held = false
     // Transfer every slot before waking any waiter, so that callbacks see a consistent table.
-    const heirs: Ticket[] = []
+    const successors: Ticket[] = []
     for (let at = 0; at < ticket.takenCount; at++) {
       const index = ticket.slots[at]!
       const slot = slots.get(index)
       assert(slot?.holder === ticket, 'latch released by a ticket that does not hold it')
-      const heir = slot.first
-      if (heir === undefined) {
+      const successor = slot.first
+      if (successor === undefined) {
         slots.delete(index)
         continue
       }
-      slot.first = heir.next
+      slot.first = successor.next
       if (slot.first === undefined) slot.last = undefined
-      heir.next = undefined
-      slot.holder = heir
-      heir.takenCount++
-      heirs.push(heir)
+      successor.next = undefined
+      slot.holder = successor
+      successor.takenCount++
+      successors.push(successor)
     }
-    for (const heir of heirs) advance(heir)
+    for (const successor of successors) advance(successor)
     // Select the tickets to wake before waking the first, which may finish synchronously and wake others.
-    const complete = heirs.filter((heir) => heir.held)
-    for (const heir of complete) if (!heir.released) heir.onHeld()
+    const complete = successors.filter((successor) => successor.held)
+    for (const successor of complete) if (!successor.released) successor.onHeld()
   }
 
   return {

@@ -3,7 +3,7 @@ import { decodeKey } from '@stratakv/mvcc'
 import type { ReleasedLocks } from './command.ts'
 
 /** Wakes the transactions that are waiting for these locks. */
-export function tellWaiting(lockWaits: LockWaits, released: readonly ReleasedLocks[]): void {
+export function wakeUpWaiters(lockWaits: LockWaits, released: readonly ReleasedLocks[]): void {
   if (!lockWaits.supports.waits) return
   for (const { startTs, commitTs, changes } of released) {
     const keys: Uint8Array[] = []

@@ -34,10 +34,10 @@ export class MaxTsSync implements RegionObserver {
   /** Regions that are not synced yet. The symbol identifies the call of `#begin` that added the region. */
   readonly #pending = new Map<RegionId, symbol>()
   /** Regions split from a synced region that this store leads, and that have not had a leader yet. */
-  readonly #heirs = new Set<RegionId>()
+  readonly #splitChildren = new Set<RegionId>()
   /** The latest attempt, which covers all pending regions. */
-  #try: Promise<void> = Promise.resolve()
-  #isTryDue = false
+  #attempt: Promise<void> = Promise.resolve()
+  #isAttemptScheduled = false
   #timer: Timer | undefined
   #isClosed = false
 
@@ -45,18 +45,18 @@ export class MaxTsSync implements RegionObserver {
     this.#deps = deps
   }
 
-  onBeginLeading({ id }: Region, term: Term, isFirst: boolean): void {
+  onBecomeLeader({ id }: Region, term: Term, isFirst: boolean): void {
     this.#led.set(id, term)
     // All earlier reads of a newly split region were served by its parent.
-    if (this.#heirs.delete(id) && isFirst) this.#deps.concurrency.setMaxTsSynced(id, true)
+    if (this.#splitChildren.delete(id) && isFirst) this.#deps.concurrency.setMaxTsSynced(id, true)
     else this.#begin(id)
   }
 
-  onEndLeading({ id }: Region): void {
+  onLoseLeadership({ id }: Region): void {
     this.#led.delete(id)
     this.#pending.delete(id)
     // This may also drop the split children of other regions, which are then synced normally.
-    this.#heirs.clear()
+    this.#splitChildren.clear()
     this.#deps.concurrency.setMaxTsSynced(id, false)
   }
 
@@ -65,7 +65,7 @@ export class MaxTsSync implements RegionObserver {
     // Another store may have served reads of the region that was merged into this one.
     if (change.type === 'merge' && this.#led.has(id)) this.#begin(id)
     if (change.type === 'split' && this.syncedTerm(id) !== undefined) {
-      for (const created of change.created) this.#heirs.add(created.id)
+      for (const created of change.created) this.#splitChildren.add(created.id)
     }
   }
 
@@ -78,8 +78,8 @@ export class MaxTsSync implements RegionObserver {
    * Resolves when the PD request for all regions whose leadership this store gained before the call has succeeded or
    * failed. Failed requests are retried until one succeeds.
    */
-  tried(): Promise<void> {
-    return this.#try
+  awaitAttempt(): Promise<void> {
+    return this.#attempt
   }
 
   close(): void {
@@ -92,18 +92,18 @@ export class MaxTsSync implements RegionObserver {
     if (this.#isClosed) return
     this.#deps.concurrency.setMaxTsSynced(id, false)
     this.#pending.set(id, Symbol())
-    if (this.#isTryDue) return
-    this.#isTryDue = true
+    if (this.#isAttemptScheduled) return
+    this.#isAttemptScheduled = true
     // A store often becomes leader of many regions at the same time. One timestamp covers them all.
-    this.#try = Promise.resolve().then(() => {
-      this.#isTryDue = false
+    this.#attempt = Promise.resolve().then(() => {
+      this.#isAttemptScheduled = false
       return this.#sync()
     })
   }
 
   async #sync(): Promise<void> {
-    const asked = [...this.#pending]
-    if (asked.length === 0) return
+    const requested = [...this.#pending]
+    if (requested.length === 0) return
     const { placementDriver, concurrency, clock, onTimestamp } = this.#deps
     try {
       const timestamp = await placementDriver.timestamps(1)
@@ -116,7 +116,7 @@ export class MaxTsSync implements RegionObserver {
       this.#timer = clock.after(retryMs, () => void this.#sync())
       return
     }
-    for (const [id, mark] of asked) {
+    for (const [id, mark] of requested) {
       // This store may have lost the leadership, and even won it again, during the request. Then the timestamp is too old.
       if (this.#pending.get(id) !== mark) continue
       this.#pending.delete(id)

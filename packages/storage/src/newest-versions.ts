@@ -27,7 +27,7 @@ export function rawRecords(apiVersion: ApiVersion, source: EngineReader, density
  * key, without its timestamp. Tombstones and expired values are included, because only the caller knows the current
  * time.
  */
-export class NewestVersions implements EngineReader {
+class NewestVersions implements EngineReader {
   readonly #source: EngineReader
   readonly #density: VersionDensity
 
@@ -129,62 +129,62 @@ class NewestVersionsCursor implements EngineIterator {
   }
 
   seek(key: Uint8Array): MaybePromise<boolean> {
-    return this.#up(this.#inner.seek(key))
+    return this.#loadForward(this.#inner.seek(key))
   }
 
   seekForPrev(key: Uint8Array): MaybePromise<boolean> {
-    return this.#down(this.#inner.seekForPrev(versionsEnd(key)))
+    return this.#loadBackward(this.#inner.seekForPrev(versionsEnd(key)))
   }
 
   seekToFirst(): MaybePromise<boolean> {
-    return this.#up(this.#inner.seekToFirst())
+    return this.#loadForward(this.#inner.seekToFirst())
   }
 
   seekToLast(): MaybePromise<boolean> {
-    return this.#down(this.#inner.seekToLast())
+    return this.#loadBackward(this.#inner.seekToLast())
   }
 
   next(): MaybePromise<boolean> {
     const { key } = this
-    if (this.#isAhead) return this.#up(this.#inner.seek(versionsEnd(key)))
+    if (this.#isAhead) return this.#loadForward(this.#inner.seek(versionsEnd(key)))
     this.#keyCount++
     for (let step = 0; step < stepsBeforeSeek; step++) {
       this.#versionCount++
       const moved = this.#inner.next()
-      if (isPromise(moved)) return moved.then(() => this.#pass(key))
-      if (!moved || !isVersionOf(this.#inner.key, key)) return this.#up(moved)
+      if (isPromise(moved)) return moved.then(() => this.#skipVersions(key))
+      if (!moved || !isVersionOf(this.#inner.key, key)) return this.#loadForward(moved)
     }
-    return this.#up(this.#inner.seek(versionsEnd(key)))
+    return this.#loadForward(this.#inner.seek(versionsEnd(key)))
   }
 
   prev(): MaybePromise<boolean> {
-    if (this.#isAhead) return this.#down(this.#inner.valid)
+    if (this.#isAhead) return this.#loadBackward(this.#inner.valid)
     // The newest version of a key is its first entry, so the entry before belongs to another key.
-    return this.#down(this.#inner.prev())
+    return this.#loadBackward(this.#inner.prev())
   }
 
   close(): void {
     this.#key = undefined
-    if (this.#inner.leavesOut !== true) this.#density.scanned(this.#versionCount, this.#keyCount)
+    if (this.#inner.hasSkippedVersions !== true) this.#density.scanned(this.#versionCount, this.#keyCount)
     this.#inner.close()
   }
 
   /** Skips forward past the versions of `key`, if the inner cursor is still on one. */
-  #pass(key: Uint8Array): MaybePromise<boolean> {
+  #skipVersions(key: Uint8Array): MaybePromise<boolean> {
     const { valid } = this.#inner
-    return this.#up(valid && isVersionOf(this.#inner.key, key) ? this.#inner.seek(versionsEnd(key)) : valid)
+    return this.#loadForward(valid && isVersionOf(this.#inner.key, key) ? this.#inner.seek(versionsEnd(key)) : valid)
   }
 
   /** Loads the entry that the inner cursor reached moving forward: the newest version of its key. */
-  #up(moved: MaybePromise<boolean>): MaybePromise<boolean> {
-    if (isPromise(moved)) return moved.then((found) => this.#up(found))
+  #loadForward(moved: MaybePromise<boolean>): MaybePromise<boolean> {
+    if (isPromise(moved)) return moved.then((found) => this.#loadForward(found))
     this.#isAhead = false
     this.#key = undefined
-    return moved && this.#take(this.#inner.key, this.#inner.value)
+    return moved && this.#setCurrent(this.#inner.key, this.#inner.value)
   }
 
   /** Makes this version the current entry. */
-  #take(versionKey: Uint8Array, value: Uint8Array): MaybePromise<boolean> {
+  #setCurrent(versionKey: Uint8Array, value: Uint8Array): MaybePromise<boolean> {
     return chain(this.#readValue === undefined ? value : this.#readValue(versionKey), (found) => {
       assert(found !== undefined, 'a snapshot has a value for each of its keys')
       this.#key = keyOf(versionKey)
@@ -194,30 +194,32 @@ class NewestVersionsCursor implements EngineIterator {
   }
 
   /** Loads the key whose oldest version the inner cursor reached moving backward, and moves on to the previous key. */
-  #down(moved: MaybePromise<boolean>): MaybePromise<boolean> {
-    if (isPromise(moved)) return moved.then((found) => this.#down(found))
+  #loadBackward(moved: MaybePromise<boolean>): MaybePromise<boolean> {
+    if (isPromise(moved)) return moved.then((found) => this.#loadBackward(found))
     this.#isAhead = true
     this.#key = undefined
     if (!moved) return false
     this.#keyCount++
-    return this.#climb(keyOf(this.#inner.key), 0)
+    return this.#findNewest(keyOf(this.#inner.key), 0)
   }
 
-  #climb(key: Uint8Array, stepCount: number): MaybePromise<boolean> {
+  #findNewest(key: Uint8Array, stepCount: number): MaybePromise<boolean> {
     for (let step = stepCount; step < stepsBeforeSeek; step++) {
       const { key: versionKey, value } = this.#inner
       this.#versionCount++
       const moved = this.#inner.prev()
       if (isPromise(moved)) {
         return moved.then((found) =>
-          found && isVersionOf(this.#inner.key, key) ? this.#climb(key, step + 1) : this.#take(versionKey, value),
+          found && isVersionOf(this.#inner.key, key)
+            ? this.#findNewest(key, step + 1)
+            : this.#setCurrent(versionKey, value),
         )
       }
-      if (!moved || !isVersionOf(this.#inner.key, key)) return this.#take(versionKey, value)
+      if (!moved || !isVersionOf(this.#inner.key, key)) return this.#setCurrent(versionKey, value)
     }
     return chain(this.#inner.seek(key), () => {
       const { key: versionKey, value } = this.#inner
-      return chain(this.#inner.prev(), () => this.#take(versionKey, value))
+      return chain(this.#inner.prev(), () => this.#setCurrent(versionKey, value))
     })
   }
 }

@@ -1,10 +1,10 @@
-import { is, type RequestRange, requestRangeCheck, type StrataError } from '@stratakv/core'
+import { is, type KeyRange, keyRangeCheck, type StrataError } from '@stratakv/core'
 import { type RequestContext, requestContextCheck } from './request.ts'
 
 /** Fields of every raw request. Keys and values are as the client sent them. Do not modify them until the call has ended. */
 export interface RawRequest {
   readonly context: RequestContext
-  /** `''` (also when absent), `default`, `lock` or `write`. */
+  /** `''` (the default), `default`, `lock` or `write`. */
   readonly cf?: string
 }
 
@@ -19,7 +19,7 @@ export interface RawBatchGetRequest extends RawRequest {
 export interface RawPutRequest extends RawRequest {
   readonly key: Uint8Array
   readonly value: Uint8Array
-  /** Time to live in seconds; 0 or absent: the value does not expire. */
+  /** TTL in seconds; 0 or omitted: the value does not expire. */
   readonly ttlSeconds?: number
   /** If true, the write is serialized with compare-and-swap operations. */
   readonly forCas?: boolean
@@ -57,9 +57,9 @@ export interface RawScanRequest extends RawRequest {
 
 /** Several scans over one snapshot. A range with an empty end extends to the next range's start. */
 export interface RawBatchScanRequest extends RawRequest {
-  readonly ranges: readonly RequestRange[]
-  /** Greatest number of pairs from each range. */
-  readonly eachLimitCount: number
+  readonly ranges: readonly KeyRange[]
+  /** Maximum number of pairs from each range. */
+  readonly eachLimit: number
   readonly keyOnly?: boolean
   readonly reverse?: boolean
 }
@@ -74,7 +74,7 @@ export interface RawCompareAndSwapRequest extends RawRequest {
   readonly key: Uint8Array
   /** Written if the current value equals `previousValue`. */
   readonly value: Uint8Array
-  /** Delete the key instead of writing `value`. Absent: false. */
+  /** Delete the key instead of writing `value`. Default: false. */
   readonly deletes?: boolean
   /** `undefined`: the key must not exist. */
   readonly previousValue: Uint8Array | undefined
@@ -90,7 +90,7 @@ export interface RawCompareAndSwapResponse {
 /** Requests a checksum of data in column family `default`. */
 export interface RawChecksumRequest {
   readonly context: RequestContext
-  readonly ranges: readonly RequestRange[]
+  readonly ranges: readonly KeyRange[]
 }
 
 export interface RawChecksumResponse {
@@ -160,8 +160,8 @@ export const rawScanRequestCheck = is.object<RawScanRequest>({
   cf: is.optional(is.string),
 })
 export const rawBatchScanRequestCheck = is.object<RawBatchScanRequest>({
-  ranges: is.arrayOf(requestRangeCheck),
-  eachLimitCount: is.nonNegative,
+  ranges: is.arrayOf(keyRangeCheck),
+  eachLimit: is.nonNegative,
   keyOnly: is.optional(is.boolean),
   reverse: is.optional(is.boolean),
   context: requestContextCheck,
@@ -184,5 +184,5 @@ export const rawCompareAndSwapRequestCheck = is.object<RawCompareAndSwapRequest>
 })
 export const rawChecksumRequestCheck = is.object<RawChecksumRequest>({
   context: requestContextCheck,
-  ranges: is.arrayOf(requestRangeCheck),
+  ranges: is.arrayOf(keyRangeCheck),
 })

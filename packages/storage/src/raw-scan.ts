@@ -4,9 +4,9 @@ import {
   chain,
   compareBytes,
   emptyBytes,
+  type KeyRange,
   type KvSnapshot,
   type MaybePromise,
-  type RequestRange,
 } from '@stratakv/core'
 import { walk, withCursor } from './cursor-walk.ts'
 import { InvalidKeyRangesError } from './errors.ts'
@@ -22,7 +22,7 @@ export interface RawScan {
   readonly apiVersion: ApiVersion
   readonly density: VersionDensity
   readonly cf: ColumnFamily
-  /** Greatest number of pairs from each range. */
+  /** Maximum number of pairs from each range. */
   readonly limit: number
   readonly keyOnly: boolean
   readonly reverse: boolean
@@ -34,7 +34,7 @@ export interface RawScan {
 /** Scans one range within the region: forward `[start, end)` ascending, reverse `[end, start)` descending. Expired values do not count. */
 export function scanRawRange(
   snapshot: KvSnapshot,
-  { start, end }: RequestRange,
+  { start, end }: KeyRange,
   scan: RawScan,
 ): MaybePromise<readonly RawPair[]> {
   const { apiVersion, cf, reverse, keyOnly, limit } = scan
@@ -69,7 +69,7 @@ export function scanRawRange(
  * Replaces each empty end in the ranges of a batch scan by the start of the next range.
  * @throws InvalidKeyRangesError when a range is empty, or ends before it starts
  */
-export function closeRanges(ranges: readonly RequestRange[], reverse: boolean): readonly RequestRange[] {
+export function closeRanges(ranges: readonly KeyRange[], reverse: boolean): readonly KeyRange[] {
   return ranges.map(({ start, end: given }, index) => {
     const end = given.length === 0 ? (ranges[index + 1]?.start ?? emptyBytes) : given
     if (end.length !== 0) {

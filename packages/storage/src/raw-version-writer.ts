@@ -43,7 +43,7 @@ export class RawVersionWriter implements Pick<Kv, 'write'> {
     const { kv, format, inFlight, maxTsSync } = this.#deps
     const { regionId } = context
     const term = maxTsSync.syncedTerm(regionId)
-    if (term === undefined) throw await this.#refusal(context)
+    if (term === undefined) throw await this.#rejection(context)
     const timestamp = inFlight.begin(regionId)
     if (timestamp === undefined) {
       await inFlight.refill()
@@ -60,13 +60,13 @@ export class RawVersionWriter implements Pick<Kv, 'write'> {
         onStage?.(stage)
       })
     } catch (error) {
-      if (isDecided(error)) inFlight.end(regionId, timestamp)
+      if (isOutcomeFinal(error)) inFlight.end(regionId, timestamp)
       throw error
     }
   }
 
   /** The error for a write to a region that is not synced. Usually this store is not the leader. */
-  async #refusal(context: KvContext): Promise<Error> {
+  async #rejection(context: KvContext): Promise<Error> {
     const snapshot = await this.#deps.kv.snapshot({ ...context, replicaRead: false })
     snapshot.release()
     return new MaxTimestampNotSyncedError(context.regionId)
@@ -77,6 +77,6 @@ export class RawVersionWriter implements Pick<Kv, 'write'> {
  * False if the write may still take effect on this store. After a failure the store is unusable, so its writes may stay
  * in flight forever. A destroyed replica is recreated from a snapshot that either includes the write or does not.
  */
-function isDecided(error: unknown): boolean {
+function isOutcomeFinal(error: unknown): boolean {
   return error instanceof RegionError || (error instanceof WriteOutcomeUnknownError && error.reason === 'replica-gone')
 }

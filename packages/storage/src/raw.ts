@@ -55,7 +55,7 @@ import {
   rawScanRequestCheck,
 } from './raw-request.ts'
 import { closeRanges, type RawScan, scanRawRange } from './raw-scan.ts'
-import { type ReadTurns, readTurnsCheck } from './read-turns.ts'
+import { type ReadPool, readPoolCheck } from './read-pool.ts'
 import { checkBoundInRegion, checkKeyInRegion, inOrder, readSnapshot } from './region-snapshot.ts'
 import { type ReplyBudget, type ReplyLimits, withReplyBudget } from './reply-budget.ts'
 import type { RequestContext } from './request.ts'
@@ -73,7 +73,7 @@ export interface RawStoreDeps {
   readonly writer: Pick<Kv, 'write'>
   readonly apiVersion: ApiVersion
   readonly clock: Clock
-  readonly turns: ReadTurns
+  readonly readPool: ReadPool
   readonly checksum: Checksum
   readonly commandCounter: CommandCounter
 }
@@ -91,7 +91,7 @@ const rawStoreDepsCheck = is.having<RawStoreDeps>({
   writer: is.implementing('Kv', 'write'),
   apiVersion: is.implementing('ApiVersion', 'checkKeys', 'checkRanges'),
   clock: is.clock,
-  turns: readTurnsCheck,
+  readPool: readPoolCheck,
   checksum: is.checksum,
   commandCounter: is.function,
 })
@@ -99,7 +99,7 @@ const rawStoreOptionsCheck = is.having<RawStoreOptions>({
   maxKeyBytes: is.nonNegative,
   readSliceMs: is.nonNegative,
   maxReplyBytes: is.nonNegative,
-  quota: is.implementing('ByteQuota', 'tryTake', 'take'),
+  quota: is.implementing('ByteQuota', 'tryAcquire', 'acquire'),
 })
 const requestsCheck = is.arrayOf(rawGetRequestCheck)
 
@@ -159,8 +159,8 @@ export class RawStore {
           }
         })
       }
-      const pageSize = Math.ceil(keys.length / pageKeyCount)
-      return chain(repeatTimes(this.#slice('raw_batch_get', context), pageSize, readPage), () => pairs)
+      const pageCount = Math.ceil(keys.length / pageKeyCount)
+      return chain(repeatTimes(this.#slice('raw_batch_get', context), pageCount, readPage), () => pairs)
     })
   }
 
@@ -238,12 +238,12 @@ export class RawStore {
   /** Returns the pairs of all ranges, one range after the other. @throws InvalidKeyRangesError, ReplyTooLargeError */
   batchScan(request: RawBatchScanRequest): MaybePromise<readonly RawPair[]> {
     checkArgument('request', request, rawBatchScanRequestCheck)
-    const { context, ranges, eachLimitCount, reverse = false } = request
+    const { context, ranges, eachLimit, reverse = false } = request
     this.#count('raw_batch_scan')
     this.#deps.apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_batch_scan', ranges)
-    const scan = this.#startScan('raw_batch_scan', request, eachLimitCount)
+    const scan = this.#startScan('raw_batch_scan', request, eachLimit)
     const closed = closeRanges(ranges, reverse)
-    if (eachLimitCount <= 0) return []
+    if (eachLimit <= 0) return []
     return this.#readList(context, (snapshot, budget) => {
       const all: RawPair[] = []
       const scanned = repeatTimes(scan.slice, closed.length, (index) =>

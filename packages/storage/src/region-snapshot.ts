@@ -27,16 +27,16 @@ export function readSnapshot<T>(
 ): MaybePromise<T> {
   const requested = kv.snapshot(context, replicaRead)
   return chain(isPromise(requested) && limitMs > 0 ? withTimeout(requested, clock, limitMs) : requested, (snapshot) => {
-    let answer: MaybePromise<T>
+    let result: MaybePromise<T>
     try {
-      answer = read(snapshot)
+      result = read(snapshot)
     } catch (error) {
       snapshot.release()
       throw error
     }
-    if (isPromise(answer)) return answer.finally(() => snapshot.release())
+    if (isPromise(result)) return result.finally(() => snapshot.release())
     snapshot.release()
-    return answer
+    return result
   })
 }
 

@@ -1,5 +1,5 @@
 import { concatBytes, type ReplicaReadGuard } from '@stratakv/core'
-import { decodeLock, encodeLock, judgeMemoryLock, KeyIsLockedError, lockInfo } from '@stratakv/mvcc'
+import { checkMemoryLockConflict, decodeLock, encodeLock, KeyIsLockedError, lockInfo } from '@stratakv/mvcc'
 import type { ConcurrencyManager } from './concurrency-manager.ts'
 
 /**
@@ -12,22 +12,23 @@ export function replicaReadGuard(concurrency: ConcurrencyManager): ReplicaReadGu
   return {
     check({ readTs, ranges }) {
       concurrency.updateMaxTs(readTs)
-      let refusal: Uint8Array | undefined
+      let rejection: Uint8Array | undefined
       for (const { start, end } of ranges) {
         concurrency.checkRange(start, end, (lock, key) => {
-          if (refusal !== undefined || judgeMemoryLock(key, lock, { readTs, isolation: 'si' }) === 'ignore') return
+          if (rejection !== undefined || checkMemoryLockConflict(key, lock, { readTs, isolation: 'si' }) === 'ignore')
+            return
           const length = new Uint8Array(4)
           new DataView(length.buffer).setUint32(0, key.length)
-          refusal = concatBytes(length, key, encodeLock(lock))
+          rejection = concatBytes(length, key, encodeLock(lock))
         })
       }
-      return refusal
+      return rejection
     },
 
-    errorOf(refusal) {
+    toError(rejection) {
       try {
-        const keyEnd = 4 + new DataView(refusal.buffer, refusal.byteOffset, refusal.length).getUint32(0)
-        return new KeyIsLockedError(lockInfo(refusal.subarray(4, keyEnd), decodeLock(refusal.subarray(keyEnd))))
+        const keyEnd = 4 + new DataView(rejection.buffer, rejection.byteOffset, rejection.length).getUint32(0)
+        return new KeyIsLockedError(lockInfo(rejection.subarray(4, keyEnd), decodeLock(rejection.subarray(keyEnd))))
       } catch (error) {
         // The message was corrupted in transit. This must not throw, and the reader gets an error either way.
         return error as Error

@@ -48,21 +48,21 @@ export function withReplyBudget<T>(
     take(key, value, lock) {
       const pairBytes = key.length + value.length + pairOverheadBytes + (lock === undefined ? 0 : lockInfoBytes(lock))
       if (takenBytes + pairBytes > maxReplyBytes) throw new ReplyTooLargeError(maxReplyBytes)
-      if (takenBytes + pairBytes <= maxSmallBytes) quota.take(pairBytes)
-      else if (!quota.tryTake(pairBytes)) {
+      if (takenBytes + pairBytes <= maxSmallBytes) quota.acquire(pairBytes)
+      else if (!quota.tryAcquire(pairBytes)) {
         throw new ServerIsBusyError(`the memory quota for read results (${quota.limitBytes} bytes) is exhausted`)
       }
       takenBytes += pairBytes
     },
   }
-  let answer: MaybePromise<T>
+  let result: MaybePromise<T>
   try {
-    answer = read(budget)
+    result = read(budget)
   } catch (error) {
-    quota.giveBack(takenBytes)
+    quota.release(takenBytes)
     throw error
   }
-  if (isPromise(answer)) return answer.finally(() => quota.giveBack(takenBytes))
-  quota.giveBack(takenBytes)
-  return answer
+  if (isPromise(result)) return result.finally(() => quota.release(takenBytes))
+  quota.release(takenBytes)
+  return result
 }

@@ -4,10 +4,10 @@ import { type IsolationLevel, isolationLevelCheck, type MvccError } from '@strat
 /** Fields of every request. */
 export interface RequestContext {
   readonly kv: KvContext
-  /** kvrpcpb.APIVersion: 0 V1 (also when absent), 1 V1TTL, 2 V2. */
+  /** kvrpcpb.APIVersion: 0 V1 (the default), 1 V1TTL, 2 V2. */
   readonly apiVersion?: number
   /**
-   * Time limit in milliseconds, counted from the call; 0 or absent: none. After it, the request fails with
+   * Time limit in milliseconds, counted from the call; 0 or omitted: none. After it, the request fails with
    * ServerIsBusy, `deadline is exceeded`. If a write was submitted to the Kv by then, it fails with
    * WriteOutcomeUnknownError.
    */
@@ -27,7 +27,7 @@ export interface RequestContext {
 
 /** Fields of every transactional read. */
 export interface ReadContext extends RequestContext {
-  /** kvrpcpb.IsolationLevel. Absent: `si`. */
+  /** kvrpcpb.IsolationLevel. Default: `si`. */
   readonly isolation?: IsolationLevel
   /** Start timestamps of transactions that were rolled back, or commit after the read timestamp. Their locks are ignored. */
   readonly resolvedLocks?: readonly Timestamp[]
@@ -55,7 +55,7 @@ export interface ScanRequest {
   readonly startKey: Uint8Array
   /** Forward: exclusive upper bound. Reverse: inclusive lower bound. Empty is unbounded. */
   readonly endKey: Uint8Array
-  /** Greatest number of pairs in the result, locked keys included. */
+  /** Maximum number of pairs in the result, locked keys included. */
   readonly limit: number
   readonly version: Timestamp
   /** True: all values are returned empty. */
@@ -78,12 +78,12 @@ export interface ScanLockRequest {
   readonly startKey: Uint8Array
   /** Exclusive; empty is unbounded. */
   readonly endKey: Uint8Array
-  /** Greatest number of locks to return. 0: only the size of the result is limited. */
+  /** Maximum number of locks to return. 0: only the size of the result is limited. */
   readonly limit: number
 }
 
 /**
- * Request of KvDeleteRange: deletes all versions and locks in `[startKey, endKey)`, without a transaction. An empty end
+ * Request for KvDeleteRange: deletes all versions and locks in `[startKey, endKey)`, without a transaction. An empty end
  * means the end of the region.
  */
 export interface DeleteRangeRequest {
@@ -94,7 +94,7 @@ export interface DeleteRangeRequest {
   readonly notifyOnly?: boolean
 }
 
-/** Request of UnsafeDestroyRange: deletes a range from this store only, without Raft and without any check. Both keys must be given. */
+/** Request for UnsafeDestroyRange: deletes a range from this store only, without Raft and without any check. Both keys must be given. */
 export interface UnsafeDestroyRangeRequest {
   readonly startKey: Uint8Array
   readonly endKey: Uint8Array

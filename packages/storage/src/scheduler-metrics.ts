@@ -30,7 +30,7 @@ export function schedulerMetrics(telemetry: Telemetry): SchedulerMetrics {
     }),
     tooBusy: telemetry.counter({
       name: 'tikv_scheduler_too_busy_total',
-      help: 'Commands refused because the scheduler was busy',
+      help: 'Commands rejected because the scheduler was busy',
       labels: ['type'],
     }),
     commandSeconds: telemetry.histogram({

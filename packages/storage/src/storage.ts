@@ -21,12 +21,18 @@ import {
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
 import type { KeyHistory, LockInfo } from '@stratakv/mvcc'
+import {
+  BatchTsoProvider,
+  type BatchTsoProviderOptions,
+  batchTsoProviderOptionsCheck,
+  defaultBatchTsoProviderOptions,
+} from './batch-tso-provider.ts'
 import type { WriteCommand } from './command.ts'
 import { type CommandCounter, commandCounter } from './command-counter.ts'
 import { CommandScheduler } from './command-scheduler.ts'
 import {
   errorAfterWait,
-  type LockedKeyAnswer,
+  type LockedKeyResult,
   type PessimisticLockOptions,
   type PessimisticLockRequest,
   pessimisticLockCommand,
@@ -36,11 +42,11 @@ import {
 import { type ConcurrencyManager, createConcurrencyManager } from './concurrency-manager.ts'
 import { executeOptions } from './execution-limits.ts'
 import { MaxTsSync } from './max-ts-sync.ts'
-import { timedSnapshots } from './raft-times.ts'
+import { timedSnapshots } from './raft-metrics.ts'
 import { RangeDeletes } from './range-deletes.ts'
 import { RawStore } from './raw.ts'
 import { RawVersionWriter } from './raw-version-writer.ts'
-import { ReadTurns } from './read-turns.ts'
+import { ReadPool } from './read-pool.ts'
 import { replicaReadGuard } from './replica-read-guard.ts'
 import {
   type BatchGetRequest,
@@ -63,12 +69,6 @@ import {
   unsafeDestroyRangeRequestCheck,
 } from './request.ts'
 import { type SlowWrites, slowWritesCheck } from './slow-writes.ts'
-import {
-  defaultTimestampStockOptions,
-  TimestampStock,
-  type TimestampStockOptions,
-  timestampStockOptionsCheck,
-} from './timestamp-stock.ts'
 import { TxnReads } from './txn-reads.ts'
 import { VersionsInFlight } from './versions-in-flight.ts'
 
@@ -87,7 +87,7 @@ export interface StorageDeps {
    * large results are rejected with ServerIsBusy. The service that sends the results should charge the same quota until
    * clients have read them. Default: 256 MiB for this storage alone.
    */
-  readonly answers?: ByteQuota
+  readonly responseQuota?: ByteQuota
   /** The lock waiter manager. If omitted, requests do not wait and fail immediately on a locked key. */
   readonly lockWaits?: LockWaits
   /**
@@ -106,10 +106,10 @@ export interface StorageOptions {
   readonly latchSlotCount: number
   /**
    * `storage.scheduler-pending-write-threshold`. While this many bytes of writes are in flight, further
-   * writes are refused with ServerIsBusy.
+   * writes are rejected with ServerIsBusy.
    */
   readonly pendingWriteThresholdBytes: number
-  /** Greatest number of commands in flight, however small they are. TiKV has no such limit. */
+  /** Maximum number of commands in flight, however small they are. TiKV has no such limit. */
   readonly maxPendingCommandCount: number
   /** `raftstore.raft-entry-max-size`. */
   readonly raftEntryMaxBytes: number
@@ -123,10 +123,10 @@ export interface StorageOptions {
   /** `pessimistic-txn.*`. Read for each request, so the object may be modified at any time. */
   readonly pessimisticLocks: PessimisticLockOptions
   /** `causal-ts.*`: the timestamps of raw data, if the API version keeps versions of it. */
-  readonly rawTimestamps: TimestampStockOptions
+  readonly rawTimestamps: BatchTsoProviderOptions
 }
 
-const answersBytesDefault = MiB(256)
+const defaultResponseQuotaBytes = MiB(256)
 
 /**
  * TiKV 6.1's defaults. The limits that TiKV does not have are chosen as follows: the bookkeeping of 65,536 commands takes about 100 MiB,
@@ -141,7 +141,7 @@ export const defaultStorageOptions: StorageOptions = {
   maxReplyBytes: MiB(64),
   readSliceMs: 5,
   pessimisticLocks: { pipelined: true, inMemory: true, maxWaitMs: 1_000 },
-  rawTimestamps: defaultTimestampStockOptions,
+  rawTimestamps: defaultBatchTsoProviderOptions,
 }
 
 /** Properties of a client's request that apply to any write command. */
@@ -159,7 +159,7 @@ const storageDepsCheck = is.object<StorageDeps>({
   telemetry: is.telemetry,
   placementDriver: is.implementing('PlacementDriver', 'timestamps'),
   destroyRange: is.function,
-  answers: is.optional(is.implementing('ByteQuota', 'tryTake', 'take')),
+  responseQuota: is.optional(is.implementing('ByteQuota', 'tryAcquire', 'acquire')),
   lockWaits: is.optional(is.implementing('LockWaits', 'wait', 'release')),
   checkSafePoint: is.optional(is.function),
   slowWrites: is.optional(slowWritesCheck),
@@ -173,7 +173,7 @@ const storageOptionsCheck = is.object<StorageOptions>({
   maxReplyBytes: is.nonNegative,
   readSliceMs: is.nonNegative,
   pessimisticLocks: pessimisticLockOptionsCheck,
-  rawTimestamps: timestampStockOptionsCheck,
+  rawTimestamps: batchTsoProviderOptionsCheck,
 })
 const apiVersionCheck = is.implementing('ApiVersion', 'checkKeys', 'checkRanges')
 const commandCheck = is.implementing('WriteCommand', 'process')
@@ -226,19 +226,19 @@ export class Storage {
     this.#scheduler = scheduler
     this.concurrency = concurrency
     this.replicaReadGuard = replicaReadGuard(concurrency)
-    const limits = { ...options, quota: deps.answers ?? new ByteQuota(answersBytesDefault) }
-    const turns = new ReadTurns(deps.clock)
-    this.#reads = new TxnReads({ ...deps, concurrency, turns, commandCounter: count }, limits)
+    const limits = { ...options, quota: deps.responseQuota ?? new ByteQuota(defaultResponseQuotaBytes) }
+    const readPool = new ReadPool(deps.clock)
+    this.#reads = new TxnReads({ ...deps, concurrency, readPool, commandCounter: count }, limits)
     this.#rangeDeletes = new RangeDeletes({ ...deps, scheduler, commandCounter: count })
     const { kv, apiVersion } = deps
-    const inFlight = new VersionsInFlight(new TimestampStock(deps, options.rawTimestamps))
+    const inFlight = new VersionsInFlight(new BatchTsoProvider(deps, options.rawTimestamps))
     const maxTsSync = new MaxTsSync({ ...deps, concurrency, onTimestamp: (newest) => inFlight.startAbove(newest) })
     this.#maxTsSync = maxTsSync
     this.rawWritesInFlight = inFlight
     this.#makeRaw = (version, maxKeyBytes = options.maxKeyBytes) => {
       const { rawVersions: format } = version
       const writer = format === undefined ? kv : new RawVersionWriter({ kv, format, inFlight, maxTsSync })
-      const rawDeps = { ...deps, apiVersion: version, scheduler, writer, turns, commandCounter: count }
+      const rawDeps = { ...deps, apiVersion: version, scheduler, writer, readPool, commandCounter: count }
       return new RawStore(rawDeps, { ...limits, maxKeyBytes })
     }
     this.raw = this.#makeRaw(apiVersion)
@@ -268,7 +268,7 @@ export class Storage {
    * requests are retried in the background.
    */
   awaitMaxTs(): Promise<void> {
-    return this.#maxTsSync.tried()
+    return this.#maxTsSync.awaitAttempt()
   }
 
   /** Returns `undefined` when the key has no value. @throws KeyIsLockedError, WriteConflictError (isolation level `rc-check-ts`) */
@@ -279,7 +279,7 @@ export class Storage {
 
   /**
    * Returns the values in the order of `keys`. Keys without a value are left out, and a locked key is an entry with an error.
-   * @throws KeyIsLockedError for a lock in memory, ReplyTooLargeError
+   * @throws KeyIsLockedError for an in-memory lock, ReplyTooLargeError
    */
   batchGet(request: BatchGetRequest): MaybePromise<readonly KvPair[]> {
     checkArgument('request', request, batchGetRequestCheck)
@@ -287,7 +287,7 @@ export class Storage {
   }
 
   /**
-   * @throws InvalidRequestRangeError, ReplyTooLargeError, KeyIsLockedError for a lock in memory,
+   * @throws InvalidRequestRangeError, ReplyTooLargeError, KeyIsLockedError for an in-memory lock,
    *   WriteConflictError (isolation level `rc-check-ts`)
    */
   scan(request: ScanRequest): MaybePromise<readonly KvPair[]> {
@@ -355,12 +355,12 @@ export class Storage {
    * version, DeadlockError, PessimisticLockRolledBackError, AlreadyExistError, LockTypeNotMatchError, KeyTooLargeError,
    * InvalidTxnRequestError
    */
-  async lockKeys(request: PessimisticLockRequest): Promise<readonly LockedKeyAnswer[]> {
+  async lockKeys(request: PessimisticLockRequest): Promise<readonly LockedKeyResult[]> {
     checkArgument('request', request, pessimisticLockRequestCheck)
     const command = pessimisticLockCommand(request, { ...this.#pessimisticLocks })
     const checkedKeys = request.keys.map(({ key }) => key)
     const result = await this.execute(command, { ...request.context, checkedKeys })
-    if (result.type === 'locked') return result.answers
+    if (result.type === 'locked') return result.results
     throw errorAfterWait(request, result.blocker, await result.wait)
   }
 

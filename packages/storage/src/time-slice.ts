@@ -1,7 +1,7 @@
 import { type Clock, chain, isPromise, type MaybePromise, ServerIsBusyError, sleep } from '@stratakv/core'
 import { CommandCancelledError } from './errors.ts'
 import { deadlineOf, type ExecutionLimits } from './execution-limits.ts'
-import type { LongRead, ReadTurns } from './read-turns.ts'
+import type { LongRead, ReadPool } from './read-pool.ts'
 
 /**
  * Divides a long read into slices with pauses in between. Everything else runs on the same event loop, Raft
@@ -19,7 +19,7 @@ export interface TimeSlice {
    */
   pause(): Promise<void>
   /** Call when the work has finished or failed, so that other reads can run. */
-  rest(): void
+  release(): void
 }
 
 export interface TimeSliceDeps {
@@ -28,29 +28,29 @@ export interface TimeSliceDeps {
    * Schedules long reads; shared by all reads of the store. Omitted for background work, which does not queue behind
    * reads.
    */
-  readonly turns?: ReadTurns
+  readonly readPool?: ReadPool
 }
 
 /** @param sliceMs longest run without a pause */
 export function startTimeSlice(
   command: string,
   limits: ExecutionLimits,
-  { clock, turns }: TimeSliceDeps,
+  { clock, readPool }: TimeSliceDeps,
   sliceMs: number,
 ): TimeSlice {
   const deadline = deadlineOf(limits, clock)
   let startedAt = clock.now()
   let usedMs = 0
   let read: LongRead | undefined
-  const rest = () => read?.rest()
+  const release = () => read?.release()
   return {
     spent: () => clock.now() >= startedAt + sliceMs,
-    rest,
+    release,
     async pause() {
       usedMs += clock.now() - startedAt
-      rest()
-      read ??= turns?.enter()
-      await (read === undefined ? sleep(clock, 0) : read.turn(usedMs))
+      release()
+      read ??= readPool?.enter()
+      await (read === undefined ? sleep(clock, 0) : read.acquire(usedMs))
       startedAt = clock.now()
       if (limits.signal?.aborted) throw new CommandCancelledError(command)
       if (deadline !== undefined && startedAt >= deadline) throw new ServerIsBusyError('deadline is exceeded')
@@ -61,9 +61,9 @@ export function startTimeSlice(
 /** Calls `step` until it returns false, with pauses between slices. */
 export function repeat(slice: TimeSlice, step: () => MaybePromise<boolean>): MaybePromise<void> {
   for (;;) {
-    const goesOn = step()
-    if (isPromise(goesOn)) return repeatLater(slice, step, goesOn)
-    if (!goesOn) return
+    const hasMore = step()
+    if (isPromise(hasMore)) return repeatLater(slice, step, hasMore)
+    if (!hasMore) return
     if (slice.spent()) return repeatLater(slice, step, true)
   }
 }
@@ -86,12 +86,12 @@ async function repeatLater(
   first: MaybePromise<boolean>,
 ): Promise<void> {
   try {
-    for (let goesOn = await first; goesOn; ) {
+    for (let hasMore = await first; hasMore; ) {
       if (slice.spent()) await slice.pause()
       const next = step()
-      goesOn = isPromise(next) ? await next : next
+      hasMore = isPromise(next) ? await next : next
     }
   } finally {
-    slice.rest()
+    slice.release()
   }
 }

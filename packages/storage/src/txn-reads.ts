@@ -6,19 +6,19 @@ import {
   concatBytes,
   emptyBytes,
   isPromise,
+  type KeyRange,
   type Kv,
   type KvSnapshot,
   type MaybePromise,
   type ReplicaRead,
-  type RequestRange,
   type Timestamp,
 } from '@stratakv/core'
 import {
   batchGet,
+  checkMemoryLockConflict,
   decodeKey,
   encodeKey,
   findKeyByStartTs,
-  judgeMemoryLock,
   type KeyHistory,
   KeyIsLockedError,
   keyHistory,
@@ -35,7 +35,7 @@ import {
 import type { CommandCounter } from './command-counter.ts'
 import type { ConcurrencyManager } from './concurrency-manager.ts'
 import { InvalidRequestRangeError } from './errors.ts'
-import type { ReadTurns } from './read-turns.ts'
+import type { ReadPool } from './read-pool.ts'
 import { checkKeyInRegion, readSnapshot } from './region-snapshot.ts'
 import { type ReplyBudget, type ReplyLimits, withReplyBudget } from './reply-budget.ts'
 import type {
@@ -55,7 +55,7 @@ export interface TxnReadsDeps {
   readonly kv: Kv
   readonly apiVersion: ApiVersion
   readonly clock: Clock
-  readonly turns: ReadTurns
+  readonly readPool: ReadPool
   readonly concurrency: ConcurrencyManager
   readonly commandCounter: CommandCounter
   readonly checkSafePoint?: ((readTs: Timestamp) => void) | undefined
@@ -153,7 +153,7 @@ export class TxnReads {
     commandCounter('scan_lock')
     const range = boundsOf(startKey, endKey, false)
     concurrency.updateMaxTs(maxVersion)
-    // Every kind of lock counts here, while `judgeMemoryLock` ignores some.
+    // Every kind of lock counts here, while `checkMemoryLockConflict` ignores some.
     concurrency.checkRange(range.start, range.end, (lock, key) => {
       if (lock.startTs <= maxVersion) throw new KeyIsLockedError(lockInfo(key, lock))
     })
@@ -285,7 +285,7 @@ function needsGuard({ kv, isolation }: ReadContext): boolean {
 }
 
 /** The range that contains only this key. */
-function rangeOf(key: Uint8Array): RequestRange {
+function rangeOf(key: Uint8Array): KeyRange {
   return { start: key, end: concatBytes(key, Uint8Array.of(0)) }
 }
 
@@ -328,7 +328,7 @@ function readView(readTs: Timestamp, { isolation = 'si', resolvedLocks, committe
 function memoryLockCheck(view: ReadView): (lock: Lock, key: Uint8Array) => void {
   const { committedLocks: _, ...memoryView } = view
   return (lock, key) => {
-    const verdict = judgeMemoryLock(key, lock, memoryView)
+    const verdict = checkMemoryLockConflict(key, lock, memoryView)
     if (verdict instanceof MvccError) throw verdict
   }
 }

@@ -1,18 +1,18 @@
 import type { RawWritesInFlight, RegionId, Timestamp } from '@stratakv/core'
-import type { TimestampStock } from './timestamp-stock.ts'
+import type { BatchTsoProvider } from './batch-tso-provider.ts'
 
 /** Assigns timestamps to raw writes and tracks the writes until they finish. */
 export class VersionsInFlight implements RawWritesInFlight {
-  readonly #stock: TimestampStock
+  readonly #provider: BatchTsoProvider
   /** Timestamps are allocated in ascending order, so the first one of a region is the lowest. */
   readonly #timestamps = new Map<RegionId, Set<Timestamp>>()
 
-  constructor(stock: TimestampStock) {
-    this.#stock = stock
+  constructor(provider: BatchTsoProvider) {
+    this.#provider = provider
   }
 
   startAbove(timestamp: Timestamp): void {
-    this.#stock.startAbove(timestamp)
+    this.#provider.startAbove(timestamp)
   }
 
   lowest(regionId: RegionId): Timestamp | undefined {
@@ -24,7 +24,7 @@ export class VersionsInFlight implements RawWritesInFlight {
   begin(regionId: RegionId): Timestamp | undefined {
     // Taking and registering the timestamp is one synchronous step, so the resolved timestamp cannot pass it in
     // between.
-    const timestamp = this.#stock.take()
+    const timestamp = this.#provider.take()
     if (timestamp === undefined) return undefined
     const writes = this.#timestamps.get(regionId)
     if (writes === undefined) this.#timestamps.set(regionId, new Set([timestamp]))
@@ -38,8 +38,8 @@ export class VersionsInFlight implements RawWritesInFlight {
     if (writes?.delete(timestamp) && writes.size === 0) this.#timestamps.delete(regionId)
   }
 
-  /** See {@link TimestampStock.refill}. */
+  /** See {@link BatchTsoProvider.refill}. */
   refill(): Promise<void> {
-    return this.#stock.refill()
+    return this.#provider.refill()
   }
 }

@@ -22,7 +22,7 @@ const rawCalls: Readonly<Record<string, Call>> = {
   batchDelete: ({ raw }, context, key) => raw.batchDelete({ context, keys: [key] }),
   compareAndSwap: ({ raw }, context, key) => raw.compareAndSwap({ context, key, value, previousValue: undefined }),
   scan: ({ raw }, context, startKey, endKey) => raw.scan({ context, startKey, endKey, limit: 9 }),
-  batchScan: ({ raw }, context, start, end) => raw.batchScan({ context, ranges: [{ start, end }], eachLimitCount: 9 }),
+  batchScan: ({ raw }, context, start, end) => raw.batchScan({ context, ranges: [{ start, end }], eachLimit: 9 }),
   deleteRange: ({ raw }, context, startKey, endKey) => raw.deleteRange({ context, startKey, endKey }),
   checksum: ({ raw }, context, start, end) => raw.checksum({ context, ranges: [{ start, end }] }),
 }

@@ -1,8 +1,8 @@
 import {
-  below,
   type Modify,
   NotLeaderError,
   noTelemetry,
+  randomBelow,
   WriteOutcomeUnknownError,
   type WritePurpose,
 } from '@stratakv/core'
@@ -211,13 +211,13 @@ describe('charging a command', () => {
   it('may fail after a wait, which releases its latches and locks and charges nothing', async () => {
     admission.onCharge = () =>
       new Promise((resolve) => clock.after(1000, () => resolve({ retryAfterMs: busy.retryAfterMs })))
-    const refused = expect(scheduler.execute(put('k'))).rejects.toMatchObject(busy)
+    const rejected = expect(scheduler.execute(put('k'))).rejects.toMatchObject(busy)
     admission.onCharge = () => 'charged'
     const next = scheduler.execute(put('k'))
     await clock.advance(999)
     expect([kv.written.length, concurrency.lockedKeyCount()]).toEqual([0, 1])
     await clock.advance(1)
-    await refused
+    await rejected
     expect(await next).toBe('k')
     expect([kv.written.length, concurrency.lockedKeyCount(), admission.balanceBytes]).toEqual([1, 0, 2])
     expect(seen('tikv_scheduler_too_busy_total')).toEqual([[1, 'test']])
@@ -245,7 +245,7 @@ describe('charging a command', () => {
     const random = seededRandom(seed)
     const later = <T>(end: () => T): Promise<T> =>
       new Promise((resolve, reject) => {
-        clock.after(below(random, 20), () => {
+        clock.after(randomBelow(random, 20), () => {
           try {
             resolve(end())
           } catch (error) {
@@ -254,13 +254,15 @@ describe('charging a command', () => {
         })
       })
     admission.onCharge = () => {
-      const verdict = (['charged', 'charged', 'charged', 'deadline', { retryAfterMs: 5 }] as const)[below(random, 5)]!
-      return below(random, 2) === 0 ? verdict : later(() => verdict)
+      const verdict = (['charged', 'charged', 'charged', 'deadline', { retryAfterMs: 5 }] as const)[
+        randomBelow(random, 5)
+      ]!
+      return randomBelow(random, 2) === 0 ? verdict : later(() => verdict)
     }
     let keptBytes = 0
     kv.onWrite = (changes) =>
       later(() => {
-        const end = below(random, 4)
+        const end = randomBelow(random, 4)
         if (end === 0) throw new NotLeaderError(1, undefined)
         keptBytes += changesBytes(changes)
         if (end === 1) throw new WriteOutcomeUnknownError(1, 'replica-gone')
@@ -268,9 +270,9 @@ describe('charging a command', () => {
     const running: Promise<'written' | 'failed'>[] = []
     for (let count = 0; count < 200; count++) {
       const client = new AbortController()
-      const deadline = below(random, 2) === 0 ? undefined : clock.now() + below(random, 60)
-      if (below(random, 4) === 0) clock.after(below(random, 30), () => client.abort())
-      const command = put(`k${below(random, 10)}`, 1 + below(random, 3))
+      const deadline = randomBelow(random, 2) === 0 ? undefined : clock.now() + randomBelow(random, 60)
+      if (randomBelow(random, 4) === 0) clock.after(randomBelow(random, 30), () => client.abort())
+      const command = put(`k${randomBelow(random, 10)}`, 1 + randomBelow(random, 3))
       const { signal } = client
       running.push(
         scheduler.execute(command, { deadline, signal }).then(
@@ -278,7 +280,7 @@ describe('charging a command', () => {
           () => 'failed',
         ),
       )
-      if (below(random, 4) === 0) await clock.advance(below(random, 10))
+      if (randomBelow(random, 4) === 0) await clock.advance(randomBelow(random, 10))
     }
     expect(new Set(await clock.settle(Promise.all(running), 60_000))).toEqual(new Set(['written', 'failed']))
     // A write whose deadline has passed continues after its caller has a response.

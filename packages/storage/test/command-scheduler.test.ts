@@ -98,16 +98,16 @@ describe('an uncontended command', () => {
   it('calls Kv.write synchronously and responds when the write is applied', async () => {
     const write = deferred<void>()
     kv.onWrite = () => write.promise
-    let answered = false
+    let responded = false
     const running = scheduler.execute(guarding('k')).then((response) => {
-      answered = true
+      responded = true
       return response
     })
     expect(kv.written).toEqual([[put('k')]])
     expect(kv.openSnapshotCount).toBe(0)
     expect([concurrency.lockedKeyCount(), scheduler.pendingBytes(), admission.balanceBytes]).toEqual([1, 10, 2])
     await settled()
-    expect(answered).toBe(false)
+    expect(responded).toBe(false)
     write.resolve()
     expect(await running).toBe('done')
     expect(admission.balanceBytes).toBe(2)
@@ -339,14 +339,14 @@ describe('a deadline', () => {
     const write = deferred<void>()
     kv.onWrite = () => write.promise
     const first = scheduler.execute(writing('a', 1))
-    const late = scheduler.execute(writing('a', 2, { latchKeys: [bytes('a'), bytes('z')] }), {
+    const delayed = scheduler.execute(writing('a', 2, { latchKeys: [bytes('a'), bytes('z')] }), {
       deadline: clock.now() + 30,
     })
-    const refused = expect(late).rejects.toMatchObject(exceeded)
+    const rejected = expect(delayed).rejects.toMatchObject(exceeded)
     await clock.advance(29)
     expect(scheduler.pendingCommandCount()).toBe(2)
     await clock.advance(1)
-    await refused
+    await rejected
     expect(await scheduler.execute(command('z', () => ({ changes: [], response: 'z' })))).toBe('z')
     write.resolve()
     expect(await first).toBe(1)
@@ -363,10 +363,10 @@ describe('a deadline', () => {
       return { changes: [], response: 0 }
     })
     const running = scheduler.execute(slow, { deadline: clock.now() + 30 })
-    const refused = expect(running).rejects.toMatchObject(exceeded)
+    const rejected = expect(running).rejects.toMatchObject(exceeded)
     await clock.advance(30)
     gate.resolve()
-    await refused
+    await rejected
     expect(decided).toBe(false)
     await expectNothingHeld('k')
   })
@@ -386,10 +386,10 @@ describe('a deadline', () => {
     const charge = deferred<'charged'>()
     admission.onCharge = () => charge.promise
     const running = scheduler.execute(guarding('k'), { deadline: 40 })
-    const refused = expect(running).rejects.toMatchObject(exceeded)
+    const rejected = expect(running).rejects.toMatchObject(exceeded)
     await clock.advance(40)
     charge.resolve('charged')
-    await refused
+    await rejected
     expect([admission.balanceBytes, kv.written]).toEqual([0, []])
     await expectNothingHeld('k')
   })
@@ -424,10 +424,10 @@ describe('client cancellation', () => {
       if (stage === 'snapshot') kv.onSnapshot = (open) => gate.promise.then(open)
       else admission.onCharge = () => gate.promise
       const running = scheduler.execute(guarding('k'), { signal: client.signal })
-      const refused = expect(running).rejects.toThrow(CommandCancelledError)
+      const rejected = expect(running).rejects.toThrow(CommandCancelledError)
       client.abort()
       gate.resolve('charged')
-      await refused
+      await rejected
       expect([kv.written.length, admission.balanceBytes]).toEqual([0, 0])
       await expectNothingHeld('k')
       kv.written.length = 0
@@ -486,10 +486,10 @@ describe('closing', () => {
       kv.onWrite = () => write.promise
       const written = closing.execute(writing(blocked, 1))
       const both = closing.execute(writing(blocked, 2, { latchKeys: [bytes(blocked), bytes(shared)] }))
-      const behind = closing.execute(writing(shared, 3))
+      const queued = closing.execute(writing(shared, 3))
       const last = closing.execute(writing(blocked, 4))
-      // Where `shared` is the later slot, `behind` did not have to wait and is being written.
-      const ends = Promise.allSettled([written, both, behind, last])
+      // Where `shared` is the later slot, `queued` did not have to wait and is being written.
+      const ends = Promise.allSettled([written, both, queued, last])
       const closed = closing.close()
       write.resolve()
       await closed
@@ -511,9 +511,9 @@ describe('a multi-round command', () => {
       return { changes: [put('k', String(round))], response: `round ${round}`, ...more }
     })
     const running = scheduler.execute(rounds)
-    const behind = scheduler.execute(command('k', () => ({ changes: [], response: round })))
+    const queued = scheduler.execute(command('k', () => ({ changes: [], response: round })))
     expect(await running).toBe('round 3')
-    expect(await behind).toBe(3)
+    expect(await queued).toBe(3)
     expect(kv.written).toEqual([[put('k', '1')], [put('k', '2')], [put('k', '3')]])
     await expectNothingHeld('k')
   })

@@ -51,12 +51,12 @@ describe('the memory lock table', () => {
   it('checks exactly the requested key', () => {
     const manager = createConcurrencyManager()
     manager.lockKey(bytes('b')).setLock(lockAt(1n))
-    const refuse = () => {
+    const reject = () => {
       throw new Error('blocked')
     }
-    manager.checkKey(bytes('a'), refuse)
-    manager.checkKey(bytes('bb'), refuse)
-    expect(() => manager.checkKey(bytes('b'), refuse)).toThrow('blocked')
+    manager.checkKey(bytes('a'), reject)
+    manager.checkKey(bytes('bb'), reject)
+    expect(() => manager.checkKey(bytes('b'), reject)).toThrow('blocked')
   })
 
   it('checks a range in key order, the end excluded', () => {

@@ -1,14 +1,14 @@
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { type SeededRandom, seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { changesBytes } from '../src/command-admission.ts'
 import type { Storage } from '../src/storage.ts'
+import { withRandomDelays } from './delayed-kv.ts'
 import { checkHistories } from './history-checker.ts'
 import { type MemoryKv, memoryKv } from './memory-kv.ts'
 import { type CommitMode, context, PercolatorClient, TestOracle, type TxnTrace } from './percolator-client.ts'
 import { type ScriptedAdmission, scriptedAdmission } from './scripted-kv.ts'
 import { lead, storageOn } from './storage-fixture.ts'
-import { tardy } from './tardy-kv.ts'
 
 const keys = ['a', 'b', 'c', 'd', 'e']
 const modes: readonly CommitMode[] = ['two-phase', 'async', 'one-phase']
@@ -27,7 +27,7 @@ describe('snapshot isolation', () => {
     for (let round = 0; round < 3; round++) {
       const storage = await opened(kv, admission, oracle, random.fork(`kv ${round}`))
       const clients = Array.from({ length: 8 }, (_, index) => random.fork(`client ${round} ${index}`))
-      await Promise.all(clients.map((dice) => run(new PercolatorClient(storage, oracle, dice), dice, traces)))
+      await Promise.all(clients.map((rng) => run(new PercolatorClient(storage, oracle, rng), rng, traces)))
       await storage.close()
       expect(storage.concurrency.lockedKeyCount()).toBe(0)
     }
@@ -45,7 +45,7 @@ describe('snapshot isolation', () => {
 function slowAdmission(random: SeededRandom): ScriptedAdmission {
   const admission = scriptedAdmission()
   admission.onCharge = (_bytes, _deadline, purpose) => {
-    if (purpose === 'release' || below(random, 2) === 0) return 'charged'
+    if (purpose === 'release' || randomBelow(random, 2) === 0) return 'charged'
     return Promise.resolve().then(() => 'charged')
   }
   return admission
@@ -62,7 +62,7 @@ async function opened(
     undefined,
     { latchSlotCount: 2 },
     {
-      kv: tardy(kv, random),
+      kv: withRandomDelays(kv, random),
       admission,
       placementDriver: { timestamps: async () => oracle.next() },
     },
@@ -73,8 +73,8 @@ async function opened(
 
 async function run(client: PercolatorClient, random: SeededRandom, traces: TxnTrace[]): Promise<void> {
   for (let count = 0; count < 8; count++) {
-    const touched = keys.filter(() => below(random, 2) === 0)
-    const mode = modes[below(random, modes.length)]!
+    const touched = keys.filter(() => randomBelow(random, 2) === 0)
+    const mode = modes[randomBelow(random, modes.length)]!
     traces.push(await client.transact(touched, (startTs) => `by ${startTs}`, mode, true))
   }
 }

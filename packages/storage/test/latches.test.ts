@@ -1,4 +1,4 @@
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { hashKey } from '@stratakv/mvcc'
 import { type SeededRandom, seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -37,10 +37,10 @@ describe('latches', () => {
     tickets[3]!.release()
     tickets[0]!.release()
     expect(order).toEqual(['b'])
-    const late = latches.acquire([bytes('k')], () => order.push('e'))
+    const delayed = latches.acquire([bytes('k')], () => order.push('e'))
     tickets[1]!.release()
     expect(order).toEqual(['b', 'e'])
-    late.release()
+    delayed.release()
     expect(latches.heldSlotCount()).toBe(0)
   })
 
@@ -65,12 +65,13 @@ describe('latches', () => {
     const one = createLatches(1)
     one.acquire([bytes('a')], () => {})
     expect(one.acquire([bytes('b')], () => {}).held).toBe(false)
-    expect(() => createLatches(0)).toThrow('slots')
+    expect(() => createLatches(0)).toThrow('latch slot count')
   })
 
   for (const seed of [1, 2, 3, 4]) {
     for (const slotCount of [1, 4, 64, 524_288]) {
-      it(`matches the reference implementation: seed ${seed}, ${slotCount} slots`, () => runAgainstTwin(seed, slotCount))
+      it(`matches the reference implementation: seed ${seed}, ${slotCount} slots`, () =>
+        runAgainstReference(seed, slotCount))
     }
   }
 })
@@ -100,7 +101,7 @@ interface Claim {
   readonly id: number
   readonly slots: readonly number[]
   ticket: LatchTicket
-  told: boolean
+  notified: boolean
 }
 
 /** Reference implementation: one list per slot, with the holder first. */
@@ -121,15 +122,15 @@ class NaiveLatches {
   release(id: number): void {
     const { slots } = this.claims.get(id)!
     this.claims.delete(id)
-    const heirs: number[] = []
+    const successors: number[] = []
     for (const slot of slots) {
       const line = this.lines.get(slot) ?? []
       const at = line.indexOf(id)
       if (at < 0) continue
       line.splice(at, 1)
-      if (at === 0 && line[0] !== undefined) heirs.push(line[0])
+      if (at === 0 && line[0] !== undefined) successors.push(line[0])
     }
-    for (const heir of heirs) this.#advance(heir)
+    for (const successor of successors) this.#advance(successor)
   }
 
   #advance(id: number): void {
@@ -144,15 +145,15 @@ class NaiveLatches {
   }
 }
 
-function runAgainstTwin(seed: number, slotCount: number): void {
+function runAgainstReference(seed: number, slotCount: number): void {
   const random = seededRandom(seed)
   const latches = createLatches(slotCount)
-  const twin = new NaiveLatches()
+  const reference = new NaiveLatches()
   const live = new Map<number, Claim>()
   const mask = slotCount - 1
 
   function check(): void {
-    const differing = [...live.values()].filter((claim) => claim.ticket.held !== twin.held(claim.id))
+    const differing = [...live.values()].filter((claim) => claim.ticket.held !== reference.held(claim.id))
     const heldSlots = [...live.values()].flatMap((claim) => (claim.ticket.held ? claim.slots : []))
     expect([differing.length, heldSlots.length]).toEqual([0, new Set(heldSlots).size])
   }
@@ -160,24 +161,24 @@ function runAgainstTwin(seed: number, slotCount: number): void {
   for (let id = 0; id < 300; id++) {
     const keys = drawKeys(random)
     const slots = [...new Set(keys.map((key) => hashKey(key) & mask))].sort((left, right) => left - right)
-    const claim: Claim = { id, slots, told: false, ticket: undefined as unknown as LatchTicket }
+    const claim: Claim = { id, slots, notified: false, ticket: undefined as unknown as LatchTicket }
     claim.ticket = latches.acquire(keys, () => {
-      expect(claim.told).toBe(false)
-      claim.told = true
+      expect(claim.notified).toBe(false)
+      claim.notified = true
     })
     live.set(id, claim)
-    twin.acquire(id, slots)
+    reference.acquire(id, slots)
     const waited = !claim.ticket.held
     check()
-    expect(waited && claim.told).toBe(false)
+    expect(waited && claim.notified).toBe(false)
     // Some finish, some cancel while they wait.
-    while (live.size > 0 && below(random, 3) > 0) {
+    while (live.size > 0 && randomBelow(random, 3) > 0) {
       const candidates = [...live.values()]
-      const leaving = candidates[below(random, candidates.length)]!
-      if (!leaving.ticket.held && below(random, 4) > 0) continue
+      const leaving = candidates[randomBelow(random, candidates.length)]!
+      if (!leaving.ticket.held && randomBelow(random, 4) > 0) continue
       live.delete(leaving.id)
       leaving.ticket.release()
-      twin.release(leaving.id)
+      reference.release(leaving.id)
       check()
     }
   }
@@ -187,12 +188,12 @@ function runAgainstTwin(seed: number, slotCount: number): void {
     expect(holder, 'deadlock: every ticket is waiting').toBeDefined()
     live.delete(holder!.id)
     holder!.ticket.release()
-    twin.release(holder!.id)
+    reference.release(holder!.id)
     check()
   }
   expect(latches.heldSlotCount()).toBe(0)
 }
 
 function drawKeys(random: SeededRandom): Uint8Array[] {
-  return Array.from({ length: 1 + below(random, 4) }, () => bytes(`key-${below(random, 12)}`))
+  return Array.from({ length: 1 + randomBelow(random, 4) }, () => bytes(`key-${randomBelow(random, 12)}`))
 }

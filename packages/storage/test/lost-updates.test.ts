@@ -1,4 +1,4 @@
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { KeyIsLockedError, WriteConflictError } from '@stratakv/mvcc'
 import { type SeededRandom, seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -6,9 +6,9 @@ import { commitCommand } from '../src/commands/commit.ts'
 import { prewriteCommand } from '../src/commands/prewrite.ts'
 import { batchRollbackCommand } from '../src/commands/rollback.ts'
 import type { Storage } from '../src/storage.ts'
+import { withRandomDelays } from './delayed-kv.ts'
 import { bytes, memoryKv, text } from './memory-kv.ts'
 import { storageOn } from './storage-fixture.ts'
-import { tardy } from './tardy-kv.ts'
 
 const context = { kv: { regionId: 1 } }
 const clientCount = 24
@@ -20,9 +20,13 @@ const keys = ['a', 'b', 'c'].map(bytes)
  */
 const maxAttemptCount = 5_000
 
-function tardyStorage(seed: number): { storage: Storage; random: SeededRandom } {
+function delayedStorage(seed: number): { storage: Storage; random: SeededRandom } {
   const random = seededRandom(seed)
-  const { storage } = storageOn(undefined, { latchSlotCount: 2 }, { kv: tardy(memoryKv(), random.fork('kv')) })
+  const { storage } = storageOn(
+    undefined,
+    { latchSlotCount: 2 },
+    { kv: withRandomDelays(memoryKv(), random.fork('kv')) },
+  )
   return { storage, random: random.fork('clients') }
 }
 
@@ -34,7 +38,7 @@ async function clients(
   await Promise.all(
     Array.from({ length: clientCount }, async () => {
       for (let round = 0; round < roundCount; round++) {
-        const key = keys[below(random, keys.length)]!
+        const key = keys[randomBelow(random, keys.length)]!
         await increment(key)
         expected.set(text(key)!, (expected.get(text(key)!) ?? 0) + 1)
       }
@@ -56,21 +60,21 @@ const numberIn = (value: Uint8Array | undefined) => Number(text(value) ?? 0)
 describe('no update is lost', () => {
   for (const seed of [11, 12, 13, 14]) {
     it(`among compare-and-swaps, seed ${seed}`, async () => {
-      const { storage, random } = tardyStorage(seed)
+      const { storage, random } = delayedStorage(seed)
       const expected = await clients(random, async (key) => {
         let previousValue = await storage.raw.get({ context, key })
         for (;;) {
           const value = bytes(String(numberIn(previousValue) + 1))
-          const answer = await storage.raw.compareAndSwap({ context, key, value, previousValue })
-          if (answer.succeeded) return
-          previousValue = answer.previousValue
+          const response = await storage.raw.compareAndSwap({ context, key, value, previousValue })
+          if (response.succeeded) return
+          previousValue = response.previousValue
         }
       })
       for (const key of keys) expect(numberIn(await storage.raw.get({ context, key }))).toBe(expected.get(text(key)!))
     })
 
     it(`among two-phase transactions, seed ${seed}`, async () => {
-      const { storage, random } = tardyStorage(seed)
+      const { storage, random } = delayedStorage(seed)
       let tso = 10n
       const expected = await clients(random, async (key) => {
         await untilDone(() => incrementInTransaction(storage, key, () => ++tso))
@@ -79,7 +83,7 @@ describe('no update is lost', () => {
     })
 
     it(`among one-phase transactions, seed ${seed}`, async () => {
-      const { storage, random } = tardyStorage(seed)
+      const { storage, random } = delayedStorage(seed)
       let tso = 10n
       const expected = await clients(random, async (key) => {
         await untilDone(() => incrementInOnePhase(storage, key, () => ++tso))

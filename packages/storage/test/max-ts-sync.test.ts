@@ -33,15 +33,15 @@ function unsynced(timestamps: () => Promise<Timestamp>, kv = memoryKv()) {
 
 describe('a region that the store has just become leader of', () => {
   it('calculates no commit timestamp until PD has returned a timestamp, but serves other requests', async () => {
-    const answer = deferred<Timestamp>()
-    const { storage } = unsynced(() => answer.promise)
+    const response = deferred<Timestamp>()
+    const { storage } = unsynced(() => response.promise)
     const leading = lead(storage, 1)
     await expect(prewrite(storage, 5n)).rejects.toBeInstanceOf(MaxTimestampNotSyncedError)
     const async = { tryOnePhase: false, asyncCommitSecondaries: [] }
     await expect(prewrite(storage, 5n, async)).rejects.toBeInstanceOf(MaxTimestampNotSyncedError)
     expect(await storage.get({ context, key, version: 5n })).toBeUndefined()
     expect(await prewrite(storage, 5n, { tryOnePhase: false })).toMatchObject({ locked: [], minCommitTs: 0n })
-    answer.resolve(40n)
+    response.resolve(40n)
     await leading
     expect(await prewrite(storage, 6n, { mutations: [{ kind: 'put', key: bytes('other') }] })).toMatchObject({
       onePhaseCommitTs: 41n,
@@ -79,20 +79,20 @@ describe('a region that the store has just become leader of', () => {
   })
 
   it('is not synced by a timestamp requested before leadership was lost and regained', async () => {
-    const answers = [deferred<Timestamp>(), deferred<Timestamp>()]
+    const responses = [deferred<Timestamp>(), deferred<Timestamp>()]
     let calls = 0
-    const { storage } = unsynced(() => answers[calls++]!.promise)
+    const { storage } = unsynced(() => responses[calls++]!.promise)
     const first = lead(storage, 1)
     await settled()
-    storage.observer.onEndLeading?.(wholeRegion)
+    storage.observer.onLoseLeadership?.(wholeRegion)
     const second = lead(storage, 1)
-    answers[0]!.resolve(5n)
+    responses[0]!.resolve(5n)
     await first
     expect(storage.concurrency.isMaxTsSynced(1)).toBe(false)
-    answers[1]!.resolve(9n)
+    responses[1]!.resolve(9n)
     await second
     expect(storage.concurrency.isMaxTsSynced(1)).toBe(true)
-    storage.observer.onEndLeading?.(wholeRegion)
+    storage.observer.onLoseLeadership?.(wholeRegion)
     expect(storage.concurrency.isMaxTsSynced(1)).toBe(false)
   })
 
@@ -105,18 +105,18 @@ describe('a region that the store has just become leader of', () => {
   })
 
   it('is synced again after a merge, because another store may have served reads of the source', async () => {
-    const answers = [deferred<Timestamp>(), deferred<Timestamp>()]
+    const responses = [deferred<Timestamp>(), deferred<Timestamp>()]
     let calls = 0
-    const { storage } = unsynced(() => answers[calls++]!.promise)
+    const { storage } = unsynced(() => responses[calls++]!.promise)
     const merged = { type: 'merge', region: wholeRegion, source: { ...wholeRegion, id: 2 } } as const
     storage.observer.onRegionChange?.(merged)
     await storage.awaitMaxTs()
     expect(calls).toBe(0)
-    answers[0]!.resolve(1n)
+    responses[0]!.resolve(1n)
     await lead(storage, 1)
     storage.observer.onRegionChange?.(merged)
     expect(storage.concurrency.isMaxTsSynced(1)).toBe(false)
-    answers[1]!.resolve(2n)
+    responses[1]!.resolve(2n)
     await storage.awaitMaxTs()
     expect(storage.concurrency.isMaxTsSynced(1)).toBe(true)
   })
@@ -131,21 +131,21 @@ describe('a region that was split off', () => {
     const { storage } = unsynced(async () => BigInt(++calls))
     await lead(storage, 1)
     storage.observer.onRegionChange?.(split)
-    storage.observer.onBeginLeading?.(child, 6, true)
+    storage.observer.onBecomeLeader?.(child, 6, true)
     expect([storage.concurrency.isMaxTsSynced(2), calls]).toEqual([true, 1])
-    storage.observer.onEndLeading?.(child)
-    storage.observer.onBeginLeading?.(child, 8, false)
+    storage.observer.onLoseLeadership?.(child)
+    storage.observer.onBecomeLeader?.(child, 8, false)
     expect(storage.concurrency.isMaxTsSynced(2)).toBe(false)
   })
 
   it('is synced like any other if another store has led it, or the old region was not synced', async () => {
     const { storage } = unsynced(async () => 1n)
     storage.observer.onRegionChange?.(split)
-    storage.observer.onBeginLeading?.(child, 6, true)
+    storage.observer.onBecomeLeader?.(child, 6, true)
     expect(storage.concurrency.isMaxTsSynced(2)).toBe(false)
     await lead(storage, 1)
     storage.observer.onRegionChange?.(split)
-    storage.observer.onBeginLeading?.(child, 7, false)
+    storage.observer.onBecomeLeader?.(child, 7, false)
     expect(storage.concurrency.isMaxTsSynced(2)).toBe(false)
   })
 })

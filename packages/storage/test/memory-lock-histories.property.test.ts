@@ -1,4 +1,4 @@
-import { below, type MemoryLocks, maxTimestamp, noMemoryLocks, type Timestamp } from '@stratakv/core'
+import { type MemoryLocks, maxTimestamp, noMemoryLocks, randomBelow, type Timestamp } from '@stratakv/core'
 import type { MutationAssertion } from '@stratakv/mvcc'
 import { plainMemoryLocks, type SeededRandom, seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -46,7 +46,7 @@ describe('storage responses', () => {
     const calls = callsOf(seededRandom(seed), 300)
     const [first, ...others] = await Promise.all(Object.values(kinds).map((kind) => historyOf(opened(kind), calls)))
     for (const other of others) expect(other).toEqual(first)
-    expect(first!.filter(([, answer]) => !(answer instanceof Error)).length).toBeGreaterThan(100)
+    expect(first!.filter(([, response]) => !(response instanceof Error)).length).toBeGreaterThan(100)
   })
 })
 
@@ -68,11 +68,11 @@ function callsOf(random: SeededRandom, count: number): Call[] {
 
 /** A request of one of the last transactions. `now` is higher in each call. */
 function callOf(random: SeededRandom, now: Timestamp): Call {
-  const pick = <T>(values: readonly T[]): T => values[below(random, values.length)]!
-  const earlier = (): Timestamp => now - (BigInt(below(random, 12)) << 18n)
+  const pick = <T>(values: readonly T[]): T => values[randomBelow(random, values.length)]!
+  const earlier = (): Timestamp => now - (BigInt(randomBelow(random, 12)) << 18n)
   // Few transactions with many requests each, so that they encounter their own locks.
-  const startTs = ((now >> 18n) / 8n - BigInt(below(random, 2))) << 21n
-  const chosen = names.filter(() => below(random, 3) === 0)
+  const startTs = ((now >> 18n) / 8n - BigInt(randomBelow(random, 2))) << 21n
+  const chosen = names.filter(() => randomBelow(random, 3) === 0)
   const keys = (chosen.length > 0 ? chosen : ['a']).map(bytes)
   const primary = bytes(pick(['a', 'b']))
   const key = pick(keys)
@@ -81,20 +81,20 @@ function callOf(random: SeededRandom, now: Timestamp): Call {
     name,
     run: (storage) => storage.execute(command()),
   })
-  switch (below(random, 16)) {
+  switch (randomBelow(random, 16)) {
     case 0:
     case 1: {
-      const flags = keys.map(() => below(random, 4) > 0)
+      const flags = keys.map(() => randomBelow(random, 4) > 0)
       const assertion = pick<MutationAssertion>(['none', 'none', 'exist', 'not-exist'])
       const mutations = keys.map((each, at) => {
         return { kind: 'put', key: each, value: bytes('v'), assertion, isPessimisticLock: flags[at]! } as const
       })
       const options = {
         minCommitTs: pick([0n, startTs + 1n]),
-        isRetryRequest: below(random, 4) === 0,
+        isRetryRequest: randomBelow(random, 4) === 0,
         assertionLevel: pick(['off', 'fast', 'strict'] as const),
-        tryOnePhase: below(random, 3) === 0,
-        ...(below(random, 3) === 0 ? { asyncCommitSecondaries: keys.slice(1) } : {}),
+        tryOnePhase: randomBelow(random, 3) === 0,
+        ...(randomBelow(random, 3) === 0 ? { asyncCommitSecondaries: keys.slice(1) } : {}),
       }
       const request = { context, mutations, primary, startTs, lockTtlMs: 20, forUpdateTs, ...options }
       return execute('prewrite', () => prewriteCommand(request))
@@ -107,7 +107,7 @@ function callOf(random: SeededRandom, now: Timestamp): Call {
     case 5:
       return execute('pessimistic rollback', () => pessimisticRollbackCommand({ context, keys, startTs, forUpdateTs }))
     case 6: {
-      const request = { context, primary, startTs, adviseLockTtlMs: below(random, 60) }
+      const request = { context, primary, startTs, adviseLockTtlMs: randomBelow(random, 60) }
       return execute('heartbeat', () => txnHeartbeatCommand(request))
     }
     case 7: {
@@ -117,29 +117,29 @@ function callOf(random: SeededRandom, now: Timestamp): Call {
         lockTs: startTs,
         callerStartTs: pick([0n, now, maxTimestamp]),
         currentTs: now,
-        rollbackIfNotExist: below(random, 2) === 0,
-        forceSyncCommit: below(random, 2) === 0,
-        resolvingPessimisticLock: below(random, 2) === 0,
+        rollbackIfNotExist: randomBelow(random, 2) === 0,
+        forceSyncCommit: randomBelow(random, 2) === 0,
+        resolvingPessimisticLock: randomBelow(random, 2) === 0,
       }
       return execute('check status', () => checkTxnStatusCommand(request))
     }
     case 8: {
       const commitTs = pick([0n, now])
-      if (below(random, 2) === 0) {
+      if (randomBelow(random, 2) === 0) {
         return execute('resolve keys', () => resolveLockLiteCommand({ context, keys, startTs, commitTs }))
       }
       return execute('resolve', () => resolveLockCommand({ context, txns: new Map([[startTs, commitTs]]) }))
     }
     case 9: {
       const currentTs = pick([0n, now])
-      if (below(random, 2) === 0) {
+      if (randomBelow(random, 2) === 0) {
         return execute('check secondaries', () => checkSecondaryLocksCommand({ context, keys, startTs }))
       }
       return execute('cleanup', () => cleanupCommand({ context, key, startTs, currentTs }))
     }
     case 10: {
       const range = { startKey: pick([bytes(''), bytes('b')]), endKey: pick([bytes(''), bytes('e')]) }
-      const request = { context, maxVersion: pick([now, startTs]), ...range, limit: below(random, 4) }
+      const request = { context, maxVersion: pick([now, startTs]), ...range, limit: randomBelow(random, 4) }
       return { name: 'scan locks', run: (storage) => storage.scanLock(request) }
     }
     case 11:
@@ -149,13 +149,13 @@ function callOf(random: SeededRandom, now: Timestamp): Call {
     default: {
       const request = {
         context,
-        keys: keys.map((each) => ({ key: each, mustNotExist: below(random, 5) === 0 })),
+        keys: keys.map((each) => ({ key: each, mustNotExist: randomBelow(random, 5) === 0 })),
         primary,
         startTs,
         lockTtlMs: 20,
         forUpdateTs,
         minCommitTs: pick([0n, forUpdateTs + 1n]),
-        question: pick(['nothing', 'existence', 'value'] as const),
+        returns: pick(['nothing', 'existence', 'value'] as const),
         waitTimeoutMs: -1,
       }
       return { name: 'lock', run: (storage) => storage.lockKeys(request) }

@@ -28,7 +28,7 @@ async function engineWithVersions(): Promise<EngineReader> {
 }
 
 /** The same engine, but every result is a promise. */
-function late(engine: EngineReader): EngineReader {
+function delayed(engine: EngineReader): EngineReader {
   return {
     get: async (cf, key) => engine.get(cf, key),
     getMany: async (cf, keys) => engine.getMany(cf, keys),
@@ -62,13 +62,13 @@ function density(versionsPerKey: number): VersionDensity {
   return known
 }
 
-const shown = (cursor: EngineIterator) => `${text(apiVersion.decodeRawKey(cursor.key))}=${text(cursor.value)}`
+const format = (cursor: EngineIterator) => `${text(apiVersion.decodeRawKey(cursor.key))}=${text(cursor.value)}`
 
 async function visited(cursor: EngineIterator, moves: Iterable<() => MaybePromise<boolean>>): Promise<string[]> {
   const entries: string[] = []
   for (const move of moves) {
     if (!(await move())) break
-    entries.push(shown(cursor))
+    entries.push(format(cursor))
   }
   cursor.close()
   return entries
@@ -83,14 +83,14 @@ describe.each([
   { values: 'with the keys', versionsPerKey: 1 },
   { values: 'by themselves', versionsPerKey: 7 },
 ])('a cursor over the newest versions that reads values $values', ({ versionsPerKey }) => {
-  const open = async (isLate: boolean) => {
+  const open = async (isAsync: boolean) => {
     const engine = await engineWithVersions()
-    const source = isLate ? late(engine) : engine
+    const source = isAsync ? delayed(engine) : engine
     return rawRecords(apiVersion, source, density(versionsPerKey)).iterate('default', { expectedCount: 10 })
   }
 
-  it.each([false, true])('visits each key once, both ways (async: %s)', async (isLate) => {
-    const up = await open(isLate)
+  it.each([false, true])('visits each key once, both ways (async: %s)', async (isAsync) => {
+    const up = await open(isAsync)
     expect(
       await visited(
         up,
@@ -100,7 +100,7 @@ describe.each([
         ),
       ),
     ).toEqual(newest)
-    const down = await open(isLate)
+    const down = await open(isAsync)
     expect(
       await visited(
         down,
@@ -112,9 +112,9 @@ describe.each([
     ).toEqual(newest.toReversed())
   })
 
-  it.each([false, true])('reverses direction at any key (async: %s)', async (isLate) => {
+  it.each([false, true])('reverses direction at any key (async: %s)', async (isAsync) => {
     for (let index = 1; index < newest.length - 1; index++) {
-      const cursor = await open(isLate)
+      const cursor = await open(isAsync)
       const seek = () => cursor.seek(apiVersion.encodeRawKey(bytes(keyNames[index]!)))
       const moves = [seek, () => cursor.prev(), () => cursor.next(), () => cursor.next(), () => cursor.prev()]
       const places = [index, index - 1, index, index + 1, index]

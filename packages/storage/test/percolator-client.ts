@@ -1,4 +1,4 @@
-import { below, physicalMs, type Timestamp } from '@stratakv/core'
+import { physicalMs, randomBelow, type Timestamp } from '@stratakv/core'
 import {
   CommitTsExpiredError,
   CommittedError,
@@ -55,8 +55,8 @@ export class TestOracle {
 }
 
 /**
- * A minimal client that commits in all three ways, and resolves locks that others left behind, as TiKV's clients do. Each request
- * goes to a few keys at most, as if they were in different regions. With `mayDie` a commit may stop for good at any point.
+ * A minimal client that commits in all three ways, and resolves locks that others left queued, as TiKV's clients do. Each request
+ * goes to a few keys at most, as if they were in different regions. With `mayDie` a commit may stop permanently at any point.
  */
 export class PercolatorClient {
   readonly #storage: Storage
@@ -73,8 +73,10 @@ export class PercolatorClient {
     const startTs = this.#oracle.next()
     const reads = new Map<string, string | undefined>()
     for (const key of keys) reads.set(key, await this.read(key, startTs))
-    const written = keys.filter(() => below(this.#random, 3) > 0)
-    const writes = new Map(written.map((key) => [key, below(this.#random, 5) === 0 ? undefined : newValue(startTs)]))
+    const written = keys.filter(() => randomBelow(this.#random, 3) > 0)
+    const writes = new Map(
+      written.map((key) => [key, randomBelow(this.#random, 5) === 0 ? undefined : newValue(startTs)]),
+    )
     const trace: TxnTrace = { startTs, mode, reads, writes, outcome: { type: 'aborted' } }
     if (writes.size > 0) trace.outcome = await this.#commit(trace, mayDie)
     return trace
@@ -92,7 +94,7 @@ export class PercolatorClient {
     throw new Error(`the lock on ${key} was never resolved`)
   }
 
-  /** Resolves a lock if its transaction has ended or its time to live is over. */
+  /** Resolves a lock if its transaction has ended or its TTL has expired. */
   async resolve(lock: LockInfo, callerStartTs: Timestamp): Promise<void> {
     const currentTs = this.#oracle.next()
     const status = await this.#status(lock, callerStartTs, currentTs, false)
@@ -100,9 +102,9 @@ export class PercolatorClient {
     if (!status.lock.useAsyncCommit) return
     const isExpired = physicalMs(status.lock.startTs) + status.lock.ttlMs < physicalMs(currentTs)
     if (!isExpired) return
-    const fate = await this.#fateOf(status.lock)
-    if (fate !== 'not-async')
-      return this.#finish([...status.lock.secondaries, lock.primary, lock.key], lock.startTs, fate)
+    const outcome = await this.#resolveAsyncCommit(status.lock)
+    if (outcome !== 'not-async')
+      return this.#finish([...status.lock.secondaries, lock.primary, lock.key], lock.startTs, outcome)
     // The transaction fell back to two-phase commit, so the primary alone determines its status.
     await this.#settle(lock, await this.#status(lock, callerStartTs, currentTs, true))
   }
@@ -134,7 +136,7 @@ export class PercolatorClient {
   }
 
   /** The commit timestamp, or 0 when the transaction was rolled back. */
-  async #fateOf({ startTs, secondaries, minCommitTs }: LockInfo): Promise<Timestamp | 'not-async'> {
+  async #resolveAsyncCommit({ startTs, secondaries, minCommitTs }: LockInfo): Promise<Timestamp | 'not-async'> {
     let commitTs = minCommitTs
     for (const key of secondaries) {
       const found = await this.#storage.execute(checkSecondaryLocksCommand({ context, keys: [key], startTs }))
@@ -155,20 +157,20 @@ export class PercolatorClient {
   async #commit(trace: TxnTrace, mayDie: boolean): Promise<TxnTrace['outcome']> {
     const { startTs, mode } = trace
     const keys = [...trace.writes.keys()].map(bytes)
-    const dies = () => mayDie && below(this.#random, 6) === 0
+    const dies = () => mayDie && randomBelow(this.#random, 6) === 0
     let calculated: Timestamp | undefined = 0n
     // Like clients that guarantee linearizability: a transaction that starts after the response must see this commit.
     const minCommitTs = this.#oracle.next()
-    const batches = mode === 'one-phase' || below(this.#random, 2) === 0 ? [keys] : keys.map((key) => [key])
+    const batches = mode === 'one-phase' || randomBelow(this.#random, 2) === 0 ? [keys] : keys.map((key) => [key])
     for (const batch of batches) {
       if (dies()) return { type: 'died' }
-      const answer = await this.#prewrite(trace, batch, keys, minCommitTs)
-      if (answer === 'conflict') {
+      const response = await this.#prewrite(trace, batch, keys, minCommitTs)
+      if (response === 'conflict') {
         if (dies()) return { type: 'died' }
         await this.#rollBack(keys, startTs)
         return { type: 'aborted' }
       }
-      const ts = mode === 'one-phase' ? answer.onePhaseCommitTs : answer.minCommitTs
+      const ts = mode === 'one-phase' ? response.onePhaseCommitTs : response.minCommitTs
       if (ts === 0n || calculated === undefined) calculated = undefined
       else if (ts > calculated) calculated = ts
     }
@@ -213,15 +215,15 @@ export class PercolatorClient {
         lockTtlMs,
         minCommitTs,
         // Now and then too tight, so that it falls back half-way.
-        maxCommitTs: below(this.#random, 4) === 0 ? minCommitTs + 1n : 0n,
+        maxCommitTs: randomBelow(this.#random, 4) === 0 ? minCommitTs + 1n : 0n,
         tryOnePhase: mode === 'one-phase',
         ...(mode === 'async' ? { asyncCommitSecondaries: keys.slice(1) } : {}),
       })
     for (let attempt = 0; attempt < maxAttemptCount; attempt++) {
       try {
-        const answer = await this.#storage.execute(command())
-        if (answer.locked.length === 0) return answer
-        for (const { lockInfo } of answer.locked) {
+        const response = await this.#storage.execute(command())
+        if (response.locked.length === 0) return response
+        for (const { lockInfo } of response.locked) {
           if (lockInfo.startTs === startTs) return 'conflict'
           await this.resolve(lockInfo, startTs)
         }

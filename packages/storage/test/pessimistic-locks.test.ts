@@ -104,14 +104,14 @@ describe('a pessimistic lock is stored', () => {
     await storage.execute(txnHeartbeatCommand({ context, primary: bytes('a'), startTs: 5n, adviseLockTtlMs: 9000 }))
     expect(inMemory('a')).toBe(false)
     await lock(6n, 'b', { minCommitTs: 7n })
-    const question = { rollbackIfNotExist: false, forceSyncCommit: false, resolvingPessimisticLock: false }
+    const flags = { rollbackIfNotExist: false, forceSyncCommit: false, resolvingPessimisticLock: false }
     const status = checkTxnStatusCommand({
       context,
       primary: bytes('b'),
       lockTs: 6n,
       callerStartTs: 20n,
       currentTs: 0n,
-      ...question,
+      ...flags,
     })
     expect(await storage.execute(status)).toMatchObject({ minCommitTs: 'pushed', lock: { minCommitTs: 21n } })
     expect(inMemory('b')).toBe(false)
@@ -172,8 +172,8 @@ describe.each([
     await lock(6n, 'd')
     await storage.execute(resolveLockCommand({ context, txns: new Map([[5n, 0n]]) }))
     expect(await locked()).toEqual(['d pessimistic@6'])
-    const late = lock(5n, 'a')
-    await expect(late).rejects.toMatchObject({ variant: 'PessimisticLockRolledBack' })
+    const delayed = lock(5n, 'a')
+    await expect(delayed).rejects.toMatchObject({ variant: 'PessimisticLockRolledBack' })
   })
 
   it('is removed when its range is deleted', async () => {
@@ -187,8 +187,8 @@ describe.each([
     await commit(1n, 2n, 'a')
     const there = { exists: true, value: bytes('a@1') }
     const absent = { exists: false, value: undefined }
-    expect(await lock(5n, 'bab', { question: 'value' })).toEqual([absent, there, absent])
-    expect(await lock(5n, 'ab', { question: 'existence' })).toEqual([{ ...there, value: undefined }, absent])
+    expect(await lock(5n, 'bab', { returns: 'value' })).toEqual([absent, there, absent])
+    expect(await lock(5n, 'ab', { returns: 'existence' })).toEqual([{ ...there, value: undefined }, absent])
     expect(await locked()).toEqual(['a pessimistic@5', 'b pessimistic@5'])
   })
 
@@ -231,12 +231,12 @@ it.each([
     })
     return write(context, changes)
   }
-  let isAnswered = false
+  let hasResponded = false
   const running = lock(5n, 'a').then(() => {
-    isAnswered = true
+    hasResponded = true
   })
   await settled()
-  expect(isAnswered).toBe(stage === 'proposed')
+  expect(hasResponded).toBe(stage === 'proposed')
   apply()
   await running
 })
@@ -253,7 +253,7 @@ describe('a lock wait', () => {
   it('ends with a conflict when the lock is released', async () => {
     await lock(5n, 'a')
     const waiting = lock(6n, 'ba', { isFirstLock: true, tag: bytes('tag') })
-    const told = expect(waiting).rejects.toMatchObject({
+    const notified = expect(waiting).rejects.toMatchObject({
       variant: 'WriteConflict',
       startTs: 6n,
       conflictStartTs: 5n,
@@ -268,7 +268,7 @@ describe('a lock wait', () => {
     await prewrite(5n, 'a')
     expect(waits.waiting).toHaveLength(1)
     await commit(5n, 8n, 'a')
-    await told
+    await notified
     await lock(6n, 'ba', { forUpdateTs: 8n })
     clock.assertIdle()
   })
@@ -294,7 +294,7 @@ describe('a lock wait', () => {
 
   it('reports a deadlock', async () => {
     await lock(5n, 'a')
-    const told = expect(lock(6n, 'a')).rejects.toMatchObject({
+    const notified = expect(lock(6n, 'a')).rejects.toMatchObject({
       variant: 'Deadlock',
       startTs: 6n,
       lockTs: 5n,
@@ -304,16 +304,16 @@ describe('a lock wait', () => {
     })
     await settled()
     waits.endFirst({ type: 'deadlock', heldKeyHash: 77n, chain: [] })
-    await told
+    await notified
   })
 
   it('ends when the client cancels', async () => {
     await lock(5n, 'a')
     const client = new AbortController()
-    const told = expect(lock(6n, 'a', { context: { ...context, signal: client.signal } })).rejects.toThrow()
+    const notified = expect(lock(6n, 'a', { context: { ...context, signal: client.signal } })).rejects.toThrow()
     await settled()
     client.abort()
-    await told
+    await notified
     expect(waits.waiting).toEqual([])
   })
 
@@ -322,9 +322,9 @@ describe('a lock wait', () => {
     await prewrite(5n, 'a')
     // Both are submitted together. The commit acquires the latch in the same step in which the lock request releases
     // it.
-    const told = expect(lock(6n, 'a')).rejects.toBeInstanceOf(WriteConflictError)
+    const notified = expect(lock(6n, 'a')).rejects.toBeInstanceOf(WriteConflictError)
     await commit(5n, 8n, 'a')
-    await told
+    await notified
     clock.assertIdle()
   })
 
@@ -334,8 +334,8 @@ describe('a lock wait', () => {
     await settled()
     expect(storage.pendingWriteBytes()).toBe(0)
     await prewrite(5n, 'a')
-    const told = expect(waiting).rejects.toBeInstanceOf(KeyIsLockedError)
-    await clock.settle(told, 10_000)
+    const notified = expect(waiting).rejects.toBeInstanceOf(KeyIsLockedError)
+    await clock.settle(notified, 10_000)
   })
 })
 
@@ -343,8 +343,8 @@ describe('waiters are notified', () => {
   const rolledBack = [{ startTs: 5n, commitTs: 0n, keys: [bytes('a')] }]
   const keys = [bytes('a')]
   const startTs = 5n
-  const question = { context, primary: bytes('a'), lockTs: 5n, callerStartTs: 0n, currentTs: maxTimestamp }
-  const answers = { rollbackIfNotExist: true, forceSyncCommit: false }
+  const check = { context, primary: bytes('a'), lockTs: 5n, callerStartTs: 0n, currentTs: maxTimestamp }
+  const flags = { rollbackIfNotExist: true, forceSyncCommit: false }
 
   it.each([
     ['rollback', () => batchRollbackCommand({ context, keys, startTs })],
@@ -354,7 +354,7 @@ describe('waiters are notified', () => {
     ['check of secondary locks', () => checkSecondaryLocksCommand({ context, keys, startTs })],
     [
       'check of an expired transaction',
-      () => checkTxnStatusCommand({ ...question, ...answers, resolvingPessimisticLock: false }),
+      () => checkTxnStatusCommand({ ...check, ...flags, resolvingPessimisticLock: false }),
     ],
   ])('of a %s', async (_, command) => {
     await lock(5n, 'a')
@@ -368,7 +368,7 @@ describe('waiters are notified', () => {
 
   it('of a pessimistic lock that expires without a rollback', async () => {
     await lock(5n, 'a')
-    const command = checkTxnStatusCommand({ ...question, ...answers, resolvingPessimisticLock: true })
+    const command = checkTxnStatusCommand({ ...check, ...flags, resolvingPessimisticLock: true })
     expect(await storage.execute(command)).toEqual({ type: 'pessimistic-rolled-back' })
     expect([await locked(), waits.releases]).toEqual([[], rolledBack])
   })

@@ -1,4 +1,4 @@
-import { below, type MemoryLocks, noMemoryLocks, type Timestamp } from '@stratakv/core'
+import { type MemoryLocks, noMemoryLocks, randomBelow, type Timestamp } from '@stratakv/core'
 import { KeyIsLockedError, PessimisticLockNotFoundError, WriteConflictError } from '@stratakv/mvcc'
 import { plainMemoryLocks, type SeededRandom, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -6,11 +6,11 @@ import { commitCommand } from '../src/commands/commit.ts'
 import { prewriteCommand } from '../src/commands/prewrite.ts'
 import { batchRollbackCommand } from '../src/commands/rollback.ts'
 import type { Storage } from '../src/storage.ts'
+import { withRandomDelays } from './delayed-kv.ts'
 import { bytes, memoryKv, text, wholeRegion } from './memory-kv.ts'
 import { TestOracle } from './percolator-client.ts'
 import { plainLockWaits } from './plain-lock-waits.ts'
 import { storageOn } from './storage-fixture.ts'
-import { tardy } from './tardy-kv.ts'
 
 const context = { kv: { regionId: 1 } }
 const names = ['a', 'b']
@@ -20,19 +20,19 @@ const updateCount = 12
 describe('pessimistic transactions that increment counters', () => {
   it.each([
     ['in memory', () => plainMemoryLocks()],
-    ['in memory, where they can be lost', forgetful],
+    ['in memory, where they can be lost', lossyLocks],
     ['on disk', () => noMemoryLocks()],
   ])('lose no update, with locks %s', async (_, create) => {
     for (let seed = 1; seed <= 4; seed++) {
       const random = seededRandom(seed)
       const clock = simulatedClock()
-      const kv = tardy(memoryKv([wholeRegion], create(random.fork('locks'))), random.fork('kv'))
+      const kv = withRandomDelays(memoryKv([wholeRegion], create(random.fork('locks'))), random.fork('kv'))
       const { storage } = storageOn([wholeRegion], {}, { kv, clock, lockWaits: plainLockWaits(clock) })
       const oracle = new TestOracle()
       const clients = Array.from({ length: clientCount }, async (_, index) => {
-        const dice = random.fork(`client ${index}`)
+        const rng = random.fork(`client ${index}`)
         for (let count = 0; count < updateCount; count++) {
-          while (!(await increment(storage, oracle, names[below(dice, names.length)]!)));
+          while (!(await increment(storage, oracle, names[randomBelow(rng, names.length)]!)));
         }
       })
       await clock.settle(Promise.all(clients), 1_000_000)
@@ -44,12 +44,12 @@ describe('pessimistic transactions that increment counters', () => {
 })
 
 /** Locks that are lost now and then, as when their store stops. */
-function forgetful(random: SeededRandom): MemoryLocks {
+function lossyLocks(random: SeededRandom): MemoryLocks {
   const locks = plainMemoryLocks()
   return {
     ...locks,
     get(key) {
-      if (below(random, 6) === 0) locks.beginRemoval([key])?.finish()
+      if (randomBelow(random, 6) === 0) locks.beginRemoval([key])?.finish()
       return locks.get(key)
     },
   }
@@ -85,8 +85,8 @@ async function lockAndRead(
     const forUpdateTs = oracle.next()
     const request = { context, keys: [{ key }], primary: key, startTs, lockTtlMs: 1e6, forUpdateTs }
     try {
-      const [answer] = await storage.lockKeys({ ...request, question: 'value' })
-      return { value: answer!.value, forUpdateTs }
+      const [response] = await storage.lockKeys({ ...request, returns: 'value' })
+      return { value: response!.value, forUpdateTs }
     } catch (error) {
       // Another transaction committed first or still holds the lock.
       if (!(error instanceof WriteConflictError || error instanceof KeyIsLockedError)) throw error

@@ -4,12 +4,12 @@ const ones = (1n << 64n) - 1n
 
 /** CRC-64/XZ bit by bit, from its definition. The others are not needed here. */
 export function plainChecksum(): Checksum {
-  const refuse = () => {
+  const unsupported = () => {
     throw new Error('storage uses CRC-64 only')
   }
   return {
-    crc32: refuse,
-    crc32c: refuse,
+    crc32: unsupported,
+    crc32c: unsupported,
     crc64(data, seed = 0n) {
       let register = seed ^ ones
       for (const byte of data) {

@@ -3,7 +3,7 @@ import {
   equalBytes,
   type LockRelease,
   type LockWait,
-  type LockWaitEnd,
+  type LockWaitResult,
   type LockWaits,
 } from '@stratakv/core'
 
@@ -13,12 +13,12 @@ export interface PlainLockWaits extends LockWaits {
   /** Every call of `release`, in order. */
   readonly releases: readonly LockRelease[]
   /** Ends the oldest wait. */
-  endFirst(end: LockWaitEnd): void
+  endFirst(end: LockWaitResult): void
 }
 
 /** The simplest {@link LockWaits}: a release ends all waits for its keys immediately. It does not detect deadlocks. */
 export function plainLockWaits(clock: Clock): PlainLockWaits {
-  const waits = new Map<LockWait, (end: LockWaitEnd) => void>()
+  const waits = new Map<LockWait, (end: LockWaitResult) => void>()
   const releases: LockRelease[] = []
   return {
     supports: { waits: true },
@@ -28,7 +28,7 @@ export function plainLockWaits(clock: Clock): PlainLockWaits {
     releases,
     wait: (wait) =>
       new Promise((resolve) => {
-        const end = (how: LockWaitEnd) => {
+        const end = (how: LockWaitResult) => {
           timer.cancel()
           waits.delete(wait)
           resolve(how)

@@ -1,4 +1,4 @@
-import { below, compareBytes, type SeededRandom } from '@stratakv/core'
+import { compareBytes, randomBelow, type SeededRandom } from '@stratakv/core'
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { bytes, text } from './memory-kv.ts'
@@ -42,17 +42,17 @@ class Model {
 const names = ['a', 'ab', 'abcd', 'abcde', 'b', 'ba', 'bbbbbbbbbbbbb', 'c', 'd', 'da']
 
 async function step(fixture: RawFixture, model: Model, random: SeededRandom, count: number): Promise<void> {
-  const { storage, clock, context, key, at, range, shown } = fixture
+  const { storage, clock, context, key, at, range, format } = fixture
   const { raw, apiVersion } = storage
   model.now = Math.floor(clock.unixMs() / 1000)
-  const pick = () => names[below(random, names.length)]!
+  const pick = () => names[randomBelow(random, names.length)]!
   const name = pick()
   const value = `${count}`
-  const ttlSeconds = apiVersion.hasTtl && below(random, 3) === 0 ? 1 + below(random, 5) : 0
-  const forCas = below(random, 2) === 0
-  const [start, end] = [pick(), below(random, 4) === 0 ? '' : pick()]
+  const ttlSeconds = apiVersion.hasTtl && randomBelow(random, 3) === 0 ? 1 + randomBelow(random, 5) : 0
+  const forCas = randomBelow(random, 2) === 0
+  const [start, end] = [pick(), randomBelow(random, 4) === 0 ? '' : pick()]
   const isRange = end === '' || start < end
-  switch (below(random, 11)) {
+  switch (randomBelow(random, 11)) {
     case 0:
     case 1:
       await raw.put({ ...at(name), value: bytes(value), ttlSeconds, forCas })
@@ -72,7 +72,7 @@ async function step(fixture: RawFixture, model: Model, random: SeededRandom, cou
       model.delete(name)
       return
     case 4: {
-      const expected = below(random, 2) === 0 ? model.get(name)?.value : pick()
+      const expected = randomBelow(random, 2) === 0 ? model.get(name)?.value : pick()
       const previousValue = expected === undefined ? undefined : bytes(expected)
       const before = model.get(name)?.value
       const outcome = await raw.compareAndSwap({ ...at(name), value: bytes(value), previousValue, ttlSeconds })
@@ -81,12 +81,12 @@ async function step(fixture: RawFixture, model: Model, random: SeededRandom, cou
       return
     }
     case 5:
-      if (!isRange || below(random, 3) > 0) return
+      if (!isRange || randomBelow(random, 3) > 0) return
       await raw.deleteRange({ context, ...range(start, end) })
       for (const pair of model.range(start, end)) model.delete(pair.split('=')[0]!)
       return
     case 6:
-      await clock.advance(below(random, 2000))
+      await clock.advance(randomBelow(random, 2000))
       return
     case 7:
       expect(text(await raw.get(at(name)))).toBe(model.get(name)?.value)
@@ -97,12 +97,12 @@ async function step(fixture: RawFixture, model: Model, random: SeededRandom, cou
       return
     default: {
       if (!isRange) return
-      const limit = 1 + below(random, 12)
+      const limit = 1 + randomBelow(random, 12)
       const expected = model.range(start, end)
       const { startKey, endKey } = range(start, end)
-      expect(shown(await raw.scan({ context, startKey, endKey, limit }))).toEqual(expected.slice(0, limit))
+      expect(format(await raw.scan({ context, startKey, endKey, limit }))).toEqual(expected.slice(0, limit))
       const back = await raw.scan({ context, startKey: endKey, endKey: startKey, limit, reverse: true })
-      expect(shown(back)).toEqual(expected.toReversed().slice(0, limit))
+      expect(format(back)).toEqual(expected.toReversed().slice(0, limit))
       const { totalKvCount } = await raw.checksum({ context, ranges: [{ start: startKey, end: endKey }] })
       expect(totalKvCount).toBe(expected.length)
     }

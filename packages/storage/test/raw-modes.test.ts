@@ -25,46 +25,46 @@ describe.each(rawModes)('raw commands of $name', (mode) => {
 
   it('handle batches of keys', async () => {
     const fixture = await rawFixture(mode)
-    const { storage, context, key, at, shown } = fixture
+    const { storage, context, key, at, format } = fixture
     await fill(fixture, 'abc')
     await storage.raw.batchDelete({ context, keys: [key('b'), key('x')] })
-    expect(shown(await storage.raw.batchGet({ context, keys: [...'cba'].map(key) }))).toEqual(['c=C', 'a=A'])
+    expect(format(await storage.raw.batchGet({ context, keys: [...'cba'].map(key) }))).toEqual(['c=C', 'a=A'])
     const outcomes = await storage.raw.batchGetCommand([at('a'), at('b'), at('c')])
     expect(outcomes.map(({ value }) => text(value))).toEqual(['A', undefined, 'C'])
   })
 
   it('scan live keys both ways, each once', async () => {
     const fixture = await rawFixture(mode)
-    const { storage, context, key, range, shown } = fixture
+    const { storage, context, key, range, format } = fixture
     // More versions than a cursor passes in single steps, and a deleted key at each end.
     for (let round = 0; round < 12; round++) await fill(fixture, 'bd')
     await fill(fixture, 'abcdef')
     await storage.raw.batchDelete({ context, keys: [key('a'), key('c'), key('f')] })
     const scan = async (start: string, end: string, limit: number) =>
-      shown(await storage.raw.scan({ context, ...range(start, end), limit }))
+      format(await storage.raw.scan({ context, ...range(start, end), limit }))
     expect(await scan('', '', 9)).toEqual(['b=B', 'd=D', 'e=E'])
     expect(await scan('b', 'd', 9)).toEqual(['b=B'])
     expect(await scan('', '', 2)).toEqual(['b=B', 'd=D'])
     const back = async (start: string, end: string, limit: number) => {
       const { startKey, endKey } = range(start, end)
       const bounds = { startKey: endKey, endKey: startKey }
-      return shown(await storage.raw.scan({ context, ...bounds, limit, reverse: true, keyOnly: true }))
+      return format(await storage.raw.scan({ context, ...bounds, limit, reverse: true, keyOnly: true }))
     }
     expect(await back('', '', 9)).toEqual(['e=', 'd=', 'b='])
     expect(await back('b', 'd', 9)).toEqual(['b='])
     expect(await back('', '', 2)).toEqual(['e=', 'd='])
     const ranges = [range('a', 'd'), range('d', '')].map(({ startKey, endKey }) => ({ start: startKey, end: endKey }))
-    expect(shown(await storage.raw.batchScan({ context, ranges, eachLimitCount: 1 }))).toEqual(['b=B', 'd=D'])
+    expect(format(await storage.raw.batchScan({ context, ranges, eachLimit: 1 }))).toEqual(['b=B', 'd=D'])
   })
 
   it('delete a range with all its versions', async () => {
     const fixture = await rawFixture(mode)
-    const { storage, context, at, range, shown } = fixture
+    const { storage, context, at, range, format } = fixture
     await fill(fixture, 'abcd')
     await fill(fixture, 'abcd')
     await storage.raw.deleteRange({ context, ...range('b', 'd') })
     expect(await storage.raw.get(at('b'))).toBeUndefined()
-    expect(shown(await storage.raw.scan({ context, ...range('', ''), limit: 9 }))).toEqual(['a=A', 'd=D'])
+    expect(format(await storage.raw.scan({ context, ...range('', ''), limit: 9 }))).toEqual(['a=A', 'd=D'])
   })
 
   it('swap only if the value matches', async () => {
@@ -105,7 +105,7 @@ describe.each(rawModes)('raw commands of $name', (mode) => {
   })
 })
 
-describe.each(rawModes.filter(({ name }) => name !== 'V1'))('raw values of $name with a time to live', (mode) => {
+describe.each(rawModes.filter(({ name }) => name !== 'V1'))('raw values of $name with a TTL', (mode) => {
   it('are invisible to every command from the second in which they expire', async () => {
     const fixture = await rawFixture(mode)
     const { storage, clock, context, key, at, range } = fixture

@@ -28,10 +28,10 @@ export interface RawFixture extends StorageFixture {
   at(name: string): { readonly context: RequestContext; readonly key: Uint8Array }
   /** Ends of a range; an empty name is the end of the client's keys. */
   range(start: string, end: string): { readonly startKey: Uint8Array; readonly endKey: Uint8Array }
-  shown(pairs: readonly RawPair[]): string[]
+  format(pairs: readonly RawPair[]): string[]
 }
 
-/** Timestamps from 1 on, without a placement driver. */
+/** Timestamps from 1 on, without PD. */
 export function countedTimestamps(): StorageDeps['placementDriver'] {
   let last: Timestamp = 0n
   return {
@@ -59,6 +59,6 @@ export async function rawFixture(
     key,
     at: (name) => ({ context, key: key(name) }),
     range: (first, last) => ({ startKey: key(first), endKey: last === '' ? end : key(last) }),
-    shown: (pairs) => pairs.map((pair) => `${text(pair.key.subarray(prefix.length))}=${text(pair.value)}`),
+    format: (pairs) => pairs.map((pair) => `${text(pair.key.subarray(prefix.length))}=${text(pair.value)}`),
   }
 }

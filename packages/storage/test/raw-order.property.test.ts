@@ -1,11 +1,11 @@
 import { v2 } from '@stratakv/api-v2'
 import {
-  below,
   type Kv,
   type KvContext,
   NotLeaderError,
   type PlacementDriver,
   RegionError,
+  randomBelow,
   StaleCommandError,
   type Term,
   type Timestamp,
@@ -21,8 +21,8 @@ import { storageOn } from './storage-fixture.ts'
 const context = { kv: { regionId: 1 }, apiVersion: 2 }
 const keys = ['r a', 'r b', 'r c']
 
-async function turns(random: SeededRandom, max: number): Promise<void> {
-  for (let left = below(random, max); left > 0; left--) await Promise.resolve()
+async function yieldRandomly(random: SeededRandom, max: number): Promise<void> {
+  for (let left = randomBelow(random, max); left > 0; left--) await Promise.resolve()
 }
 
 /** One region on three stores that share their data. Its leader changes, and writes that were not applied by then are lost. */
@@ -39,9 +39,9 @@ class MovingRegion {
     const counted = countedTimestamps()
     const placementDriver: Pick<PlacementDriver, 'timestamps'> = {
       timestamps: async (count) => {
-        await turns(random, 9)
+        await yieldRandomly(random, 9)
         const last = await counted.timestamps(count)
-        await turns(random, 9)
+        await yieldRandomly(random, 9)
         return last
       },
     }
@@ -49,7 +49,7 @@ class MovingRegion {
       const deps = { kv: this.#kvOf(store), clock: this.clock, placementDriver, apiVersion: v2() }
       return storageOn([], {}, deps).storage
     })
-    this.stores[0]!.observer.onBeginLeading?.(wholeRegion, this.#term, true)
+    this.stores[0]!.observer.onBecomeLeader?.(wholeRegion, this.#term, true)
   }
 
   get leader(): Storage {
@@ -57,10 +57,10 @@ class MovingRegion {
   }
 
   elect(store: number): void {
-    this.leader.observer.onEndLeading?.(wholeRegion)
+    this.leader.observer.onLoseLeadership?.(wholeRegion)
     this.#leader = store
     this.#term++
-    this.leader.observer.onBeginLeading?.(wholeRegion, this.#term, false)
+    this.leader.observer.onBecomeLeader?.(wholeRegion, this.#term, false)
   }
 
   #kvOf(store: number): Kv {
@@ -69,15 +69,15 @@ class MovingRegion {
       if (term !== 0 && this.#term > term + 1) throw new StaleCommandError()
     }
     return {
-      snapshot: (asked) => {
-        admit(asked)
+      snapshot: (requested) => {
+        admit(requested)
         return this.data.snapshot({ regionId: 1 })
       },
-      write: async (asked, changes, onStage) => {
-        await turns(this.#random, 5)
-        admit(asked)
+      write: async (requested, changes, onStage) => {
+        await yieldRandomly(this.#random, 5)
+        admit(requested)
         const term = this.#term
-        await turns(this.#random, 20)
+        await yieldRandomly(this.#random, 20)
         if (this.#term !== term) throw new StaleCommandError()
         await this.data.write({ regionId: 1 }, changes, onStage)
       },
@@ -96,7 +96,7 @@ interface Written {
 async function client(region: MovingRegion, random: SeededRandom, name: string, tick: () => number, count: number) {
   const written: Written[] = []
   for (let attempt = 0; written.length < count; attempt++) {
-    const key = keys[below(random, keys.length)]!
+    const key = keys[randomBelow(random, keys.length)]!
     const value = `${name} ${attempt}`
     const begunAt = tick()
     try {
@@ -104,7 +104,7 @@ async function client(region: MovingRegion, random: SeededRandom, name: string, 
       written.push({ key, value, begunAt, endedAt: tick() })
     } catch (error) {
       if (!(error instanceof RegionError)) throw error
-      await turns(random, 10)
+      await yieldRandomly(random, 10)
     }
   }
   return written
@@ -134,8 +134,8 @@ it.each(Array.from({ length: 30 }, (_, index) => 300 + index))(
       ['x', 'y', 'z'].map((name) => client(region, random.fork(name), name, tick, 40).finally(() => runningCount--)),
     )
     for (let round = 0; runningCount > 0 && round < 10_000; round++) {
-      await turns(random, 200)
-      region.elect(below(random, 3))
+      await yieldRandomly(random, 200)
+      region.elect(randomBelow(random, 3))
     }
     const written = (await clients).flat()
     const timestamps = timestampsOf(region.data)

@@ -10,14 +10,14 @@ const v2 = rawModes.find(({ name }) => name === 'V2')!
 function heldKv() {
   const kv = memoryKv()
   const { write } = kv
-  let fate = Promise.resolve()
+  let outcome = Promise.resolve()
   const held: MemoryKv = Object.assign(kv, {
     write: (async (context, changes, onStage) => {
-      await fate
+      await outcome
       await write(context, changes, onStage)
     }) as MemoryKv['write'],
   })
-  return { kv: held, hold: (until: Promise<void>) => (fate = until) }
+  return { kv: held, hold: (until: Promise<void>) => (outcome = until) }
 }
 
 function timestampsOf(kv: MemoryKv): Timestamp[] {
@@ -41,7 +41,7 @@ describe('versions of raw keys', () => {
     const put = () => storage.raw.put({ ...at('a'), value: bytes('1') })
     await put()
     const ofOthers = await placementDriver.timestamps(1000)
-    storage.observer.onBeginLeading?.(wholeRegion, 7, false)
+    storage.observer.onBecomeLeader?.(wholeRegion, 7, false)
     await expect(put()).rejects.toThrow(MaxTimestampNotSyncedError)
     await storage.awaitMaxTs()
     await put()
@@ -63,7 +63,7 @@ describe('versions of raw keys', () => {
 
   it('are rejected with NotLeader if another store leads', async () => {
     const { storage, kv, at } = await rawFixture(v2)
-    storage.observer.onEndLeading?.(wholeRegion)
+    storage.observer.onLoseLeadership?.(wholeRegion)
     const put = () => storage.raw.put({ ...at('a'), value: bytes('1') })
     await expect(put()).rejects.toThrow(MaxTimestampNotSyncedError)
     kv.snapshot = () => {

@@ -29,7 +29,7 @@ import { storageOn } from './storage-fixture.ts'
 
 const context: RequestContext = { kv: { regionId: 1 } }
 const at = (key: string) => ({ context, key: bytes(key) })
-const shown = (pairs: readonly RawPair[]) => pairs.map(({ key, value }) => `${text(key)}=${text(value)}`)
+const format = (pairs: readonly RawPair[]) => pairs.map(({ key, value }) => `${text(key)}=${text(value)}`)
 
 async function filled(raw: RawStore, keys: string): Promise<void> {
   const pairs = [...keys].map((key) => ({ key: bytes(key), value: bytes(key.toUpperCase()) }))
@@ -73,9 +73,9 @@ describe('raw put, get and delete', () => {
   it('leaves missing keys out of a batch, in the order of the request', async () => {
     const { raw } = storageOn().storage
     await filled(raw, 'abc')
-    expect(shown(await raw.batchGet({ context, keys: [bytes('c'), bytes('x'), bytes('a')] }))).toEqual(['c=C', 'a=A'])
+    expect(format(await raw.batchGet({ context, keys: [bytes('c'), bytes('x'), bytes('a')] }))).toEqual(['c=C', 'a=A'])
     await raw.batchDelete({ context, keys: [bytes('a'), bytes('b')] })
-    expect(shown(await raw.batchGet({ context, keys: [bytes('a'), bytes('c')] }))).toEqual(['c=C'])
+    expect(format(await raw.batchGet({ context, keys: [bytes('a'), bytes('c')] }))).toEqual(['c=C'])
     await raw.batchPut({ context, pairs: [] })
     await raw.batchDelete({ context, keys: [] })
   })
@@ -126,7 +126,7 @@ describe('raw requests are rejected if they', () => {
 
 describe('a raw scan', () => {
   const scan = async (raw: RawStore, startKey: string, endKey: string, more: object = {}) =>
-    shown(await raw.scan({ context, startKey: bytes(startKey), endKey: bytes(endKey), limit: 10, ...more }))
+    format(await raw.scan({ context, startKey: bytes(startKey), endKey: bytes(endKey), limit: 10, ...more }))
 
   it('ascends over [start, end), and descends over [end, start)', async () => {
     const { raw } = storageOn().storage
@@ -177,25 +177,25 @@ describe('a raw scan', () => {
     const client = new AbortController()
     const everything = { startKey: emptyBytes, endKey: emptyBytes, limit: 1000 }
     const running = storage.raw.scan({ context: { ...context, signal: client.signal }, ...everything })
-    const refused = expect(running).rejects.toThrow(CommandCancelledError)
+    const rejected = expect(running).rejects.toThrow(CommandCancelledError)
     client.abort()
     await clock.advance(0)
-    await refused
+    await rejected
     expect(kv.openSnapshotCount()).toBe(0)
   })
 
   it('stops at its next pause if its deadline has passed', async () => {
     const still = simulatedClock()
-    let looks = 0
-    const busy: Clock = { ...still, after: still.after, unixMs: still.unixMs, now: () => looks++ }
+    let clockReads = 0
+    const busy: Clock = { ...still, after: still.after, unixMs: still.unixMs, now: () => clockReads++ }
     const { storage, kv } = storageOn([wholeRegion], { readSliceMs: 1 }, { clock: busy })
     const pairs = Array.from({ length: 300 }, (_, index) => ({ key: bytes(`k${index}`), value: bytes('v') }))
     await storage.raw.batchPut({ context, pairs })
     const hurried = { ...context, maxExecutionDurationMs: 4 }
     const running = storage.raw.scan({ context: hurried, startKey: emptyBytes, endKey: emptyBytes, limit: 1000 })
-    const refused = expect(running).rejects.toThrow('deadline is exceeded')
+    const rejected = expect(running).rejects.toThrow('deadline is exceeded')
     await still.advance(0)
-    await refused
+    await rejected
     expect(kv.openSnapshotCount()).toBe(0)
   })
 })
@@ -203,7 +203,7 @@ describe('a raw scan', () => {
 describe('a raw batch scan', () => {
   const range = (start: string, end: string) => ({ start: bytes(start), end: bytes(end) })
   const scan = async (raw: RawStore, ranges: [string, string][], more: object = {}) =>
-    shown(await raw.batchScan({ context, ranges: ranges.map((ends) => range(...ends)), eachLimitCount: 2, ...more }))
+    format(await raw.batchScan({ context, ranges: ranges.map((ends) => range(...ends)), eachLimit: 2, ...more }))
 
   it('limits each range separately and replaces an empty end with the next start', async () => {
     const { raw } = storageOn().storage
@@ -232,7 +232,7 @@ describe('a raw batch scan', () => {
       ),
     ).toEqual(['g=G', 'f=F', 'c=C', 'b=B'])
     expect(await scan(raw, [['a', 'c']], { keyOnly: true })).toEqual(['a=', 'b='])
-    expect(await scan(raw, [['a', 'c']], { eachLimitCount: 0 })).toEqual([])
+    expect(await scan(raw, [['a', 'c']], { eachLimit: 0 })).toEqual([])
   })
 
   it('rejects empty or inverted ranges', async () => {
@@ -261,9 +261,9 @@ describe('gets that share a message', () => {
     await raw.put({ context: { kv: { regionId: 2 } }, key: bytes('x'), value: bytes('X') })
     let snapshotCount = 0
     const { snapshot } = kv
-    kv.snapshot = (asked: KvContext) => {
+    kv.snapshot = (requested: KvContext) => {
       snapshotCount++
-      return snapshot(asked)
+      return snapshot(requested)
     }
     const outcomes = await raw.batchGetCommand([
       at('a'),
@@ -331,7 +331,7 @@ describe('a region', () => {
     await deleteRange('e', 'e')
     await deleteRange('d', 'e')
     const left = storage.raw.scan({ context, startKey: bytes('d'), endKey: emptyBytes, limit: 9 })
-    expect(shown(await left)).toEqual(['e=E', 'f=F', 'g=G'])
+    expect(format(await left)).toEqual(['e=E', 'f=F', 'g=G'])
     await deleteRange('f', '')
     expect(await storage.raw.get(at('e'))).toEqual(bytes('E'))
     expect(await storage.raw.get(at('f'))).toBe(undefined)
@@ -371,7 +371,7 @@ describe('compare and swap', () => {
     const gate = new Promise<void>((resolve) => {
       open = resolve
     })
-    kv.snapshot = (asked) => gate.then(() => snapshot(asked))
+    kv.snapshot = (requested) => gate.then(() => snapshot(requested))
     const swap = raw.compareAndSwap({ ...at('k'), value: bytes('swapped'), previousValue: undefined })
     const atomic = raw.put({ ...at('k'), value: bytes('atomic'), forCas: true })
     const other = raw.batchDelete({ context, keys: [bytes('k'), bytes('l')], forCas: true })

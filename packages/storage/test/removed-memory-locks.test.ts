@@ -83,7 +83,7 @@ describe('in-memory locks that a write replaces or removes', () => {
   })
 
   it.each([
-    ['stay when the write is refused', new NotLeaderError(1, undefined), 'undo'],
+    ['stay when the write is rejected', new NotLeaderError(1, undefined), 'undo'],
     ['are removed when the outcome is unknown', new Error('the disk is gone'), 'finish'],
   ])('%s', async (_, error, end) => {
     kv.onWrite = () => Promise.reject(error)
@@ -94,9 +94,9 @@ describe('in-memory locks that a write replaces or removes', () => {
   it('stay until the Kv responds, even if the client has timed out', async () => {
     const write = deferred<void>()
     kv.onWrite = () => write.promise
-    const told = expect(scheduler.execute(writing(changes), { deadline: clock.now() + 5 })).rejects.toThrow()
+    const notified = expect(scheduler.execute(writing(changes), { deadline: clock.now() + 5 })).rejects.toThrow()
     await clock.advance(5)
-    await told
+    await notified
     expect(events).toEqual(['begin a,c'])
     write.reject(new NotLeaderError(1, undefined))
     await settled()
@@ -146,9 +146,9 @@ describe('a command that responds when its write is proposed', () => {
     write.resolve()
     expect(await silent).toBe('done')
     write = deferred()
-    const refused = scheduler.execute(pipelined())
+    const rejected = scheduler.execute(pipelined())
     write.reject(new NotLeaderError(1, undefined))
-    await expect(refused).rejects.toBeInstanceOf(NotLeaderError)
+    await expect(rejected).rejects.toBeInstanceOf(NotLeaderError)
   })
 
   it('does not hold up closing', async () => {

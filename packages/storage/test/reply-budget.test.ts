@@ -4,7 +4,7 @@ import { ReplyTooLargeError } from '../src/errors.ts'
 import { type ReplyBudget, withReplyBudget } from '../src/reply-budget.ts'
 
 const key = new Uint8Array(4)
-/** Two such values are more than a small result, which is never refused. */
+/** Two such values are more than a small result, which is never rejected. */
 const value = new Uint8Array(KiB(40))
 const pairBytes = key.length + value.length + 16
 

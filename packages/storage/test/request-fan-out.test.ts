@@ -54,7 +54,7 @@ describe('a small request', () => {
     await storage.execute(prewrite(5n, 1, { mutations: [{ kind: 'put', key, value: new Uint8Array(MiB(1)) }] }))
     await storage.execute(commitCommand({ context, keys: [key], startTs: 5n, commitTs: 6n }))
     const request = { context, keys: times(100, { key }), primary: key, startTs: 9n, forUpdateTs: 9n, lockTtlMs: 1 }
-    await expect(storage.lockKeys({ ...request, question: 'value' }).then(() => {})).rejects.toThrow(ReplyTooLargeError)
+    await expect(storage.lockKeys({ ...request, returns: 'value' }).then(() => {})).rejects.toThrow(ReplyTooLargeError)
   })
 
   it.each(['batchGet', 'batchScan', 'checksum'] as const)('of many empty lookups pauses: raw %s', async (method) => {
@@ -65,7 +65,7 @@ describe('a small request', () => {
     const ranges = times(100, { start: key, end: bytes('l') })
     const calls = {
       batchGet: () => storage.raw.batchGet({ context, keys: times(10_000, key) }),
-      batchScan: () => storage.raw.batchScan({ context, ranges, eachLimitCount: 1 }),
+      batchScan: () => storage.raw.batchScan({ context, ranges, eachLimit: 1 }),
       checksum: () => storage.raw.checksum({ context, ranges }),
     }
     clock.after.mockClear()

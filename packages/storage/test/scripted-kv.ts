@@ -1,5 +1,5 @@
 import {
-  type AdmissionRefusal,
+  type AdmissionRejection,
   type Instant,
   isPromise,
   type Kv,
@@ -25,9 +25,9 @@ export interface Deferred<T> {
 export function deferred<T>(): Deferred<T> {
   let resolve!: (value: T) => void
   let reject!: (error: unknown) => void
-  const promise = new Promise<T>((give, refuse) => {
-    resolve = give
-    reject = refuse
+  const promise = new Promise<T>((onResolve, onReject) => {
+    resolve = onResolve
+    reject = onReject
   })
   return { promise, resolve, reject }
 }
@@ -53,7 +53,7 @@ export function emptySnapshot(onRelease: () => void): KvSnapshot {
 export interface ScriptedKv extends Kv {
   onSnapshot: (open: () => KvSnapshot) => MaybePromise<KvSnapshot>
   onWrite: (changes: readonly Modify[], onStage?: (stage: WriteStage) => void) => Promise<void>
-  /** The region's locks in memory. By default there are none. */
+  /** The region's in-memory locks. By default there are none. */
   locks: MemoryLocks
   openSnapshotCount: number
   readonly written: (readonly Modify[])[]
@@ -86,11 +86,11 @@ export function scriptedKv(): ScriptedKv {
   return kv
 }
 
-type ChargeVerdict = 'charged' | 'deadline' | AdmissionRefusal
+type ChargeVerdict = 'charged' | 'deadline' | AdmissionRejection
 
 /** A scripted admission controller that tracks the charged bytes. */
 export interface ScriptedAdmission extends WriteAdmission {
-  onAdmit: () => 'go' | AdmissionRefusal
+  onAdmit: () => 'go' | AdmissionRejection
   onCharge: (writeBytes: number, deadline: Instant, purpose: WritePurpose) => MaybePromise<ChargeVerdict>
   /** Bytes that were charged and not refunded. */
   balanceBytes: number

@@ -32,15 +32,15 @@ describe('a one-phase commit that is not applied yet', () => {
 
   it('blocks a replica read at the maximum timestamp', () => {
     const guard = stalled().storage.replicaReadGuard
-    const refusal = guard.check({ readTs: maxTimestamp, ranges: [{ start: emptyBytes, end: emptyBytes }] })
-    expect(refusal && guard.errorOf(refusal)).toBeInstanceOf(KeyIsLockedError)
+    const rejection = guard.check({ readTs: maxTimestamp, ranges: [{ start: emptyBytes, end: emptyBytes }] })
+    expect(rejection && guard.toError(rejection)).toBeInstanceOf(KeyIsLockedError)
   })
 
   it('does not keep new commands waiting for its latches after the leader has stepped down', async () => {
     const { storage, kv, clock } = stalled()
     const notLeader = new NotLeaderError(wholeRegion.id, undefined)
     kv.snapshot = () => Promise.reject(notLeader)
-    storage.observer.onEndLeading?.(wholeRegion)
+    storage.observer.onLoseLeadership?.(wholeRegion)
     await expect(clock.settle(storage.execute(onePhase(6n)), 1000)).rejects.toBe(notLeader)
   })
 })

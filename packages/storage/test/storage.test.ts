@@ -110,7 +110,7 @@ describe('the facade', () => {
     expect(kv.writes).toHaveLength(1)
   })
 
-  it('refuses writes after close, and still reads', async () => {
+  it('rejects writes after close, and still reads', async () => {
     const { storage } = storageOn()
     await write(storage, 'k', 10n)
     await storage.close()

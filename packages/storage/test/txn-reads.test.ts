@@ -58,13 +58,13 @@ async function write(changes: string, startTs: Timestamp, commitTs: Timestamp): 
 const get = (key: string, version: Timestamp, more: Partial<ReadContext> = {}) =>
   fixture.storage.get({ context: { ...context, ...more }, key: bytes(key), version })
 
-const shown = (pairs: readonly KvPair[]) =>
+const format = (pairs: readonly KvPair[]) =>
   pairs.map(({ key, value, error }) => `${text(key)}=${error?.code ?? text(value)}`)
 
 async function scan(more: Partial<ScanRequest> & { from?: string; to?: string } = {}): Promise<string[]> {
   const { from = '', to = '', ...rest } = more
   const request = { context, startKey: bytes(from), endKey: bytes(to), limit: 100, version: 100n, ...rest }
-  return shown(await fixture.storage.scan(request))
+  return format(await fixture.storage.scan(request))
 }
 
 describe('a transactional get', () => {
@@ -94,7 +94,7 @@ describe('a transactional get', () => {
     expect(fixture.kv.openSnapshotCount()).toBe(0)
   })
 
-  it('refuses another API version', () => {
+  it('rejects another API version', () => {
     expect(() => get('k', 1n, { apiVersion: 2 })).toThrow(ApiVersionNotMatchedError)
   })
 })
@@ -135,20 +135,20 @@ describe('reads and memory locks', () => {
     const ranges = [{ start: encodeKey(bytes('j')), end: encodeKey(bytes('l')) }]
     const held = guard('k', 45n)
     expect(replicaReadGuard.check({ readTs: 44n, ranges })).toBeUndefined()
-    const refusal = replicaReadGuard.check({ readTs: 50n, ranges })
+    const rejection = replicaReadGuard.check({ readTs: 50n, ranges })
     expect(concurrency.maxTs()).toBe(50n)
-    expect(replicaReadGuard.errorOf(refusal!)).toEqual(errorOf(() => get('k', 50n)))
+    expect(replicaReadGuard.toError(rejection!)).toEqual(errorOf(() => get('k', 50n)))
     held.release()
     expect(replicaReadGuard.check({ readTs: 50n, ranges })).toBeUndefined()
-    expect(replicaReadGuard.errorOf(Uint8Array.of(1))).toBeInstanceOf(Error)
+    expect(replicaReadGuard.toError(Uint8Array.of(1))).toBeInstanceOf(Error)
   })
 
   it('the leader checks a follower read, except under read committed', async () => {
     const { kv, storage } = fixture
     const snapshot = kv.snapshot.bind(kv)
-    const asked: unknown[] = []
+    const requested: unknown[] = []
     kv.snapshot = (at, read) => {
-      asked.push(read)
+      requested.push(read)
       return snapshot(at)
     }
     const replica = { kv: { regionId: 1, replicaRead: true } }
@@ -160,7 +160,7 @@ describe('reads and memory locks', () => {
     await get('k', 7n, { ...replica, isolation: 'rc' })
     await get('k', 7n)
     const read = { readTs: 7n, ranges: [alone] }
-    expect(asked).toEqual([read, read, { readTs: 7n, ranges: [{ start, end }] }, undefined, undefined])
+    expect(requested).toEqual([read, read, { readTs: 7n, ranges: [{ start, end }] }, undefined, undefined])
   })
 
   it('a read fails as a whole, before it takes a snapshot', async () => {
@@ -176,9 +176,9 @@ describe('reads and memory locks', () => {
     await expect(scan({ version: 30n })).rejects.toThrow(KeyIsLockedError)
     await expect(scan({ version: 30n, from: 'z', to: 'b', reverse: true })).rejects.toThrow(KeyIsLockedError)
     expect(() => get('k', 30n, { committedLocks: [20n] })).toThrow(KeyIsLockedError)
-    expect(() => get('k', 30n, { isolation: 'rc' })).toThrow('no snapshot')
-    expect(() => get('k', 15n)).toThrow('no snapshot')
-    expect(() => get('k', 30n, { resolvedLocks: [20n] })).toThrow('no snapshot')
+    expect(() => get('k', 30n, { isolation: 'rc' })).toThrow('unexpected snapshot')
+    expect(() => get('k', 15n)).toThrow('unexpected snapshot')
+    expect(() => get('k', 30n, { resolvedLocks: [20n] })).toThrow('unexpected snapshot')
     held.release()
   })
 
@@ -229,14 +229,14 @@ describe('a batch get', () => {
     await prewrite('b=2', 20n)
     const keys = ['c', 'x', 'b', 'a', 'c'].map(bytes)
     const pairs = await fixture.storage.batchGet({ context, keys, version: 30n })
-    expect(shown(pairs)).toEqual(['c=3', 'b=MVCC_KEY_IS_LOCKED', 'a=1', 'c=3'])
+    expect(format(pairs)).toEqual(['c=3', 'b=MVCC_KEY_IS_LOCKED', 'a=1', 'c=3'])
   })
 
   it('reads more keys than a page holds', async () => {
     const keys = Array.from({ length: 300 }, (_, index) => `k${index}`)
     await write(keys.map((key) => `${key}=${key}`).join(' '), 10n, 11n)
     const pairs = await fixture.storage.batchGet({ context, keys: keys.map(bytes), version: 30n })
-    expect(shown(pairs)).toEqual(keys.map((key) => `${key}=${key}`))
+    expect(format(pairs)).toEqual(keys.map((key) => `${key}=${key}`))
   })
 })
 

@@ -58,10 +58,10 @@ describe('a write whose deadline passes while it is in flight', () => {
     const write = deferred<void>()
     kv.onWrite = () => write.promise
     const overdue = scheduler.execute(put('k'), { deadline: clock.now() + 40 })
-    const told = expect(overdue).rejects.toMatchObject({ code: 'KV_WRITE_OUTCOME_UNKNOWN', reason: 'deadline' })
+    const notified = expect(overdue).rejects.toMatchObject({ code: 'KV_WRITE_OUTCOME_UNKNOWN', reason: 'deadline' })
     const next = scheduler.execute(put('k'))
     await clock.advance(40)
-    await told
+    await notified
     expect([kv.written.length, concurrency.lockedKeyCount(), scheduler.pendingCommandCount()]).toEqual([1, 1, 2])
     write.resolve()
     expect(await next).toBe('k is written')
@@ -74,9 +74,9 @@ describe('a write whose deadline passes while it is in flight', () => {
     kv.onWrite = () => new Promise(() => {})
     const overdue = scheduler.execute(put('k'), { deadline: clock.now() + 40 })
     const closing = scheduler.close()
-    const told = expect(overdue).rejects.toMatchObject({ reason: 'deadline' })
+    const notified = expect(overdue).rejects.toMatchObject({ reason: 'deadline' })
     await clock.advance(40)
-    await told
+    await notified
     await closing
   })
 
@@ -118,7 +118,7 @@ describe('a step that throws unexpectedly', () => {
   })
 
   it.each([
-    ['at once', () => badSnapshot],
+    ['synchronously', () => badSnapshot],
     ['later', () => Promise.resolve(badSnapshot)],
   ])('fails only its own command: %s', async (_, snapshot) => {
     const scheduler = schedulerOn()
@@ -126,9 +126,9 @@ describe('a step that throws unexpectedly', () => {
     kv.onSnapshot = snapshot
     const broken = scheduler.execute(put('k'))
     kv.onSnapshot = onSnapshot
-    const behind = scheduler.execute(put('k'))
+    const queued = scheduler.execute(put('k'))
     await expect(broken).rejects.toBe(bug)
-    expect(await behind).toBe('k is written')
+    expect(await queued).toBe('k is written')
     expect(await scheduler.execute(put('another key'))).toBe('another key is written')
     expect([concurrency.lockedKeyCount(), scheduler.pendingCommandCount()]).toEqual([0, 0])
     await scheduler.close()

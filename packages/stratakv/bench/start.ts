@@ -30,13 +30,13 @@ async function start(): Promise<Start> {
   const flags = ['server', ...ports, '--log-level', 'error', '--data-dir', join(directory, 'data')]
   const startedAt = clock.now()
   const child = spawn(process.execPath, [command, ...flags], { stdio: ['ignore', 'pipe', 'inherit'] })
-  const ended = once(child, 'exit')
+  const exited = once(child, 'exit')
   await once(child.stdout, 'data')
   const readyMs = clock.now() - startedAt
   const status = await readFile(`/proc/${child.pid}/status`, 'utf8').catch(() => '')
   const signalledAt = clock.now()
   child.kill('SIGTERM')
-  const [code] = await ended
+  const [code] = await exited
   if (code !== 0) throw new Error(`the node exited with code ${code}`)
   const residentMiB = Number(/VmRSS:\s+(\d+)/.exec(status)?.[1] ?? 0) / 1024
   return { readyMs, stoppedMs: clock.now() - signalledAt, residentMiB }
@@ -51,7 +51,7 @@ const warm: Start[] = []
 for (let round = 0; round < warmCount; round++) warm.push(await start())
 await rm(directory, { recursive: true })
 
-const figures = [
+const results = [
   ['first-start', first.readyMs, 'ms'],
   ['warm-start', median(warm.map(({ readyMs }) => readyMs)), 'ms'],
   ['warm-start-slowest', Math.max(...warm.map(({ readyMs }) => readyMs)), 'ms'],
@@ -66,10 +66,10 @@ const header = {
 }
 if (args.json === true) {
   console.log(JSON.stringify(header))
-  for (const [name, value, unit] of figures) {
+  for (const [name, value, unit] of results) {
     console.log(JSON.stringify({ bench: 'start', case: name, impl: 'stratakv', value, unit, better: 'lower' }))
   }
 } else {
   console.log(`${header.cpu}, Node ${header.node}, ${header.inputs}`)
-  for (const [name, value, unit] of figures) console.log(`${name.padEnd(24)}${value.toFixed(0).padStart(8)} ${unit}`)
+  for (const [name, value, unit] of results) console.log(`${name.padEnd(24)}${value.toFixed(0).padStart(8)} ${unit}`)
 }

@@ -3,20 +3,20 @@ import { createNodeFileSystem } from '@stratakv/file-io'
 import { productVersion } from '@stratakv/server'
 import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
 import { Command } from 'commander'
-import { type Manifest, sumOf } from './backup/manifest.ts'
+import { type Manifest, totalSum } from './backup/manifest.ts'
 import { defaultBackupOptions, fileBytesLimits, takeBackup } from './backup/take-backup.ts'
 import { verifyBackup } from './backup/verify-backup.ts'
 import {
-  endpointsOf,
-  pdDefault,
-  progressText,
-  rangeOf,
+  defaultPdAddress,
+  formatProgress,
+  parseEndpoints,
+  parseRangeFlags,
+  parseSecondsFlag,
+  parseSizeFlag,
+  parseTimestampFlag,
   runInterruptibly,
-  secondsOf,
-  sizeOf,
-  timestampOf,
 } from './backup-flags.ts'
-import { connectCluster, type KeyspaceFlags, type SecurityFlags, securityOf } from './cluster-connection.ts'
+import { connectCluster, type KeyspaceFlags, type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
 import { ProgressLine } from './progress-line.ts'
 
 interface BackupFlags extends SecurityFlags, KeyspaceFlags {
@@ -40,7 +40,8 @@ export function backupTools() {
     clock,
     random: systemRandom(),
     checksum: createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
-    onProgress: (progress: Parameters<typeof progressText>[0]) => line.show(progressText(progress), progress.isDone),
+    onProgress: (progress: Parameters<typeof formatProgress>[0]) =>
+      line.show(formatProgress(progress), progress.isDone),
   }
 }
 
@@ -51,7 +52,7 @@ export function backupCommand(): Command {
       'Back up a running StrataKV or TiKV cluster at a consistent timestamp, or resume an interrupted backup.',
     )
     .argument('<dir>', 'a new or empty directory, or one that contains an interrupted backup')
-    .option('--pd <host:port,...>', 'PD endpoints', pdDefault)
+    .option('--pd <host:port,...>', 'PD endpoints', defaultPdAddress)
     .option('--ca-path <file>', 'CA certificate file for TLS')
     .option('--cert-path <file>', 'client certificate file for mutual TLS')
     .option('--key-path <file>', 'private key file of the client certificate')
@@ -65,9 +66,15 @@ export function backupCommand(): Command {
     .option('--no-ttl', 'do not back up TTLs: faster, but restored values never expire')
     .option('--start <hex>', 'start key, inclusive (default: unbounded)')
     .option('--end <hex>', 'end key, exclusive (default: unbounded)')
-    .option('--file-size <size>', 'target size of each data file; an interruption loses at most one file (default: 128MiB)')
+    .option(
+      '--file-size <size>',
+      'target size of each data file; an interruption loses at most one file (default: 128MiB)',
+    )
     .option('--no-compress', 'do not compress the data')
-    .option('--gc-ttl <duration>', 'TTL of the GC safe point: how long an interrupted backup can be resumed (default: 1h)')
+    .option(
+      '--gc-ttl <duration>',
+      'TTL of the GC safe point: how long an interrupted backup can be resumed (default: 1h)',
+    )
     .option('--json', 'print the result as one JSON object')
     .action(runBackup)
     .addCommand(
@@ -82,26 +89,26 @@ export function backupCommand(): Command {
 function runBackup(directory: string, flags: BackupFlags): Promise<void> {
   return runInterruptibly(async (signal) => {
     const tools = backupTools()
-    await using connection = await connectCluster(tools, endpointsOf(flags.pd), securityOf(flags), flags)
+    await using connection = await connectCluster(tools, parseEndpoints(flags.pd), toSecurityOptions(flags), flags)
     const manifest = await takeBackup(
       { ...tools, cluster: connection.cluster },
       {
         directory,
         mode: flags.raw ? 'raw' : 'txn',
-        range: rangeOf(flags.start, flags.end),
-        ...(flags.at === undefined ? {} : { at: timestampOf(flags.at) }),
+        range: parseRangeFlags(flags.start, flags.end),
+        ...(flags.at === undefined ? {} : { at: parseTimestampFlag(flags.at) }),
         version: productVersion,
         compress: flags.compress,
         maxFileBytes:
           flags.fileSize === undefined
             ? defaultBackupOptions.maxFileBytes
-            : sizeOf('--file-size', flags.fileSize, fileBytesLimits),
+            : parseSizeFlag('--file-size', flags.fileSize, fileBytesLimits),
         protectSeconds:
-          flags.gcTtl === undefined ? defaultBackupOptions.protectSeconds : secondsOf('--gc-ttl', flags.gcTtl),
+          flags.gcTtl === undefined ? defaultBackupOptions.protectSeconds : parseSecondsFlag('--gc-ttl', flags.gcTtl),
         signal,
       },
     )
-    process.stdout.write(outcomeText('backed up', directory, manifest, flags.json))
+    process.stdout.write(formatBackupSummary('backed up', directory, manifest, flags.json))
   })
 }
 
@@ -110,18 +117,23 @@ function runVerify(directory: string, _flags: object, command: Command): Promise
     const manifest = await verifyBackup(backupTools(), directory, signal)
     // `backup` also has a --json flag, so commander may have assigned it to the parent command.
     const { json } = command.optsWithGlobals<{ json?: boolean }>()
-    process.stdout.write(outcomeText('verified', directory, manifest, json))
+    process.stdout.write(formatBackupSummary('verified', directory, manifest, json))
   })
 }
 
 /** Formats a backup summary as one human-readable line or as one JSON object. */
-export function outcomeText(what: string, directory: string, manifest: Manifest, json: boolean | undefined): string {
+export function formatBackupSummary(
+  action: string,
+  directory: string,
+  manifest: Manifest,
+  json: boolean | undefined,
+): string {
   const { mode, apiVersion, keyspace, ts, clusterId, files, createdBy } = manifest
-  const { count, bytes, crc64Xor } = sumOf(manifest)
+  const { count, bytes, crc64Xor } = totalSum(manifest)
   if (json) {
     return `${JSON.stringify({ directory, mode, apiVersion, keyspace, ts: `${ts}`, clusterId: `${clusterId}`, createdBy, files: files.length, count, bytes, crc64Xor: `${crc64Xor}` })}\n`
   }
   const when = mode === 'txn' ? ` as of ${ts}` : ', raw'
   const where = apiVersion === 'v2' ? `, keyspace ${keyspace}` : ''
-  return `${what}: ${directory}, cluster ${clusterId}${where}${when}, ${count} pairs, ${bytes} bytes, checksum ${crc64Xor}\n`
+  return `${action}: ${directory}, cluster ${clusterId}${where}${when}, ${count} pairs, ${bytes} bytes, checksum ${crc64Xor}\n`
 }

@@ -1,14 +1,13 @@
-import { composeTimestamp, fromHex, StrataError, type Timestamp } from '@stratakv/core'
+import { composeTimestamp, fromHex, type KeyRange, StrataError, type Timestamp } from '@stratakv/core'
 import { parseDuration, parseSize } from '@stratakv/server'
 import type { BackupProgress } from './backup/backup-progress.ts'
-import type { KeyRange } from './backup/manifest.ts'
 import { FlagValueError } from './flag-value.ts'
 
 /** The PD address of a node with the default configuration. */
-export const pdDefault = '127.0.0.1:2379'
+export const defaultPdAddress = '127.0.0.1:2379'
 
 /** @throws FlagValueError */
-export function endpointsOf(text: string): string[] {
+export function parseEndpoints(text: string): string[] {
   const endpoints = text
     .split(',')
     .map((endpoint) => endpoint.trim())
@@ -18,11 +17,11 @@ export function endpointsOf(text: string): string[] {
 }
 
 /** Parses the hexadecimal --start and --end keys. An omitted key means unbounded. @throws FlagValueError */
-export function rangeOf(start: string | undefined, end: string | undefined): KeyRange {
-  return { start: hexOf('--start', start), end: hexOf('--end', end) }
+export function parseRangeFlags(start: string | undefined, end: string | undefined): KeyRange {
+  return { start: parseHexFlag('--start', start), end: parseHexFlag('--end', end) }
 }
 
-function hexOf(flag: string, text = ''): Uint8Array {
+function parseHexFlag(flag: string, text = ''): Uint8Array {
   try {
     return fromHex(text)
   } catch {
@@ -31,7 +30,7 @@ function hexOf(flag: string, text = ''): Uint8Array {
 }
 
 /** Parses a TSO timestamp or a time such as `2026-11-25T22:28:14Z`. @throws FlagValueError */
-export function timestampOf(text: string): Timestamp {
+export function parseTimestampFlag(text: string): Timestamp {
   if (/^\d{10,20}$/.test(text)) return BigInt(text)
   const unixMs = Date.parse(text)
   if (Number.isNaN(unixMs)) {
@@ -41,7 +40,11 @@ export function timestampOf(text: string): Timestamp {
 }
 
 /** @throws FlagValueError */
-export function sizeOf(flag: string, text: string, limits: { readonly min: number; readonly max: number }): number {
+export function parseSizeFlag(
+  flag: string,
+  text: string,
+  limits: { readonly min: number; readonly max: number },
+): number {
   const bytes = parseSize(text)
   if (bytes === undefined || bytes < limits.min || bytes > limits.max) {
     throw new FlagValueError(flag, text, `a size such as 64MiB, from ${limits.min} to ${limits.max} bytes`)
@@ -50,21 +53,21 @@ export function sizeOf(flag: string, text: string, limits: { readonly min: numbe
 }
 
 /** Parses a duration into seconds, rounded up. @throws FlagValueError */
-export function secondsOf(flag: string, text: string): number {
+export function parseSecondsFlag(flag: string, text: string): number {
   const durationMs = parseDuration(text)
   if (durationMs === undefined || durationMs < 1000) throw new FlagValueError(flag, text, 'a duration such as 1h')
   return Math.ceil(durationMs / 1000)
 }
 
 /** @throws FlagValueError */
-export function countOf(flag: string, text: string, max: number): number {
+export function parseCountFlag(flag: string, text: string, max: number): number {
   const count = /^\d{1,6}$/.test(text) ? Number(text) : 0
   if (count < 1 || count > max) throw new FlagValueError(flag, text, `an integer from 1 to ${max}`)
   return count
 }
 
 /** Formats progress as `restoring: 1234 pairs, 5.6 MiB of 9.1 MiB (61%)`. */
-export function progressText({ phase, count, bytes, bytesTotal }: BackupProgress): string {
+export function formatProgress({ phase, count, bytes, bytesTotal }: BackupProgress): string {
   const percent = bytesTotal === undefined || bytesTotal === 0 ? '' : ` (${Math.floor((100 * bytes) / bytesTotal)}%)`
   const total = bytesTotal === undefined ? '' : ` of ${mebibytes(bytesTotal)}${percent}`
   return `${phase}: ${count} pairs, ${mebibytes(bytes)}${total}`
@@ -92,8 +95,8 @@ export async function runInterruptibly(work: (signal: AbortSignal) => Promise<vo
   } catch (error) {
     const isInterrupted = abort.signal.aborted
     const text = error instanceof StrataError ? error.message : error instanceof Error ? error.stack : String(error)
-    const told = isInterrupted ? 'interrupted: run the same command again' : text
-    process.stderr.write(`error: ${told}\n`)
+    const message = isInterrupted ? 'interrupted: run the same command again' : text
+    process.stderr.write(`error: ${message}\n`)
     process.exitCode = isInterrupted ? interruptedExitCode : 1
   } finally {
     for (const name of signals) process.off(name, interrupt)

@@ -3,7 +3,7 @@ import { type Clock, noTelemetry, type Random } from '@stratakv/core'
 import { type ChannelSecurityOptions, grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import { ClientCluster, maxRawBatchBytes } from './backup/client-cluster.ts'
-import { ttlSetting } from './backup/ttl-setting.ts'
+import { readTtlSetting } from './backup/ttl-setting.ts'
 
 export interface ClusterConnection extends AsyncDisposable {
   readonly cluster: ClientCluster
@@ -25,7 +25,7 @@ export interface KeyspaceFlags {
 }
 
 /** Converts the flags to TLS options. Returns `undefined` for plaintext connections. */
-export function securityOf({ caPath, certPath, keyPath }: SecurityFlags): ChannelSecurityOptions | undefined {
+export function toSecurityOptions({ caPath, certPath, keyPath }: SecurityFlags): ChannelSecurityOptions | undefined {
   if (caPath === undefined && certPath === undefined && keyPath === undefined) return undefined
   return {
     ...(caPath === undefined ? {} : { caPath }),
@@ -46,7 +46,7 @@ export async function connectCluster(
   { keyspace: name, ttl }: KeyspaceFlags = {},
 ): Promise<ClusterConnection> {
   const rpc = grpcRpc(deps, security === undefined ? {} : { security })
-  const placementDriver = new PdClient({ ...deps, rpc }, { endpoints })
+  const placementDriver = new PdClient({ ...deps, rpc }, { endpoints, failFast: true })
   let client: TikvClient | undefined
   const close = async () => {
     await client?.close()
@@ -59,7 +59,7 @@ export async function connectCluster(
       { ...deps, rpc, placementDriver, telemetry: noTelemetry() },
       { requestSource: 'stratakv-backup', raw: { maxBatchBytes: maxRawBatchBytes }, keyspace },
     )
-    const hasTtl = async () => ttl ?? (name !== undefined || (await ttlSetting(placementDriver)))
+    const hasTtl = async () => ttl ?? (name !== undefined || (await readTtlSetting(placementDriver)))
     const cluster = await ClientCluster.open({ client, placementDriver, keyspace: name, hasTtl })
     return { cluster, [Symbol.asyncDispose]: close }
   } catch (error) {

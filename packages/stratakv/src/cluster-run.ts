@@ -6,15 +6,15 @@ import {
   StorageNode,
   type StorageNodeOptions,
 } from '@stratakv/server'
-import { type FaultRun, faultArguments } from './fault-flags.ts'
-import { greet, openLog, stopSignal, warnOfUnknownKeys } from './node-run.ts'
+import { type FaultSettings, faultArguments } from './fault-flags.ts'
+import { openLog, printBanner, stopSignal, warnAboutUnknownKeys } from './node-run.ts'
 import { ProgressLine } from './progress-line.ts'
 import { StoreProcess } from './store-process.ts'
 
-export interface ClusterRun {
+export interface RunClusterOptions {
   /** Configuration shared by PD and all stores. Addresses and directories come from `stores`. */
   readonly checked: CheckedConfig
-  readonly stores: readonly ClusterStoreRun[]
+  readonly stores: readonly ClusterStoreOptions[]
   /** PD's data directory. */
   readonly pdDirectory: string
   /** The data location shown in the startup banner, such as a directory or `in memory`. */
@@ -22,10 +22,10 @@ export interface ClusterRun {
   /** Runs each store in a separate process. */
   readonly processes: boolean
   /** Fault injection for all stores (not PD). If omitted, it is disabled. */
-  readonly faults: FaultRun | undefined
+  readonly faults: FaultSettings | undefined
 }
 
-export interface ClusterStoreRun {
+export interface ClusterStoreOptions {
   readonly address: string
   readonly statusAddress: string
   /** `storage.data-dir`. */
@@ -49,10 +49,10 @@ interface RunningStore {
  *
  * @throws any startup or shutdown error, after closing everything
  */
-export async function runCluster(run: ClusterRun): Promise<void> {
+export async function runCluster(run: RunClusterOptions): Promise<void> {
   const { config, unknownKeys } = run.checked
   const logger = openLog(config)
-  warnOfUnknownKeys(unknownKeys, logger)
+  warnAboutUnknownKeys(unknownKeys, logger)
   const stop = stopSignal()
   const progress = new ProgressLine(process.stderr, systemClock())
   // An in-process store already profiles the whole process.
@@ -77,12 +77,12 @@ export async function runCluster(run: ClusterRun): Promise<void> {
       running.push(
         await (run.processes
           ? startProcess(storeConfig, run.faults)
-          : startHere({ config: storeConfig, logger, profiling: running[0]?.node ?? true }, run.faults)),
+          : startInProcess({ config: storeConfig, logger, profiling: running[0]?.node ?? true }, run.faults)),
       )
     }
-    await replicated(pd, run.stores.length, progress, () => isStopped)
+    await waitForReplication(pd, run.stores.length, progress, () => isStopped)
     const about = { pdAddress, dashboard: await pd.dashboardUrl(), data: run.data, hasFaults: run.faults !== undefined }
-    greet(greeting(pd, about, running), logger)
+    printBanner(formatBanner(pd, about, running), logger)
     logger.info(`${await stop}: shutting down`)
   } finally {
     progress.end()
@@ -92,7 +92,7 @@ export async function runCluster(run: ClusterRun): Promise<void> {
   logger.info('shut down cleanly')
 }
 
-async function startHere(options: StorageNodeOptions, faults: FaultRun | undefined): Promise<RunningStore> {
+async function startInProcess(options: StorageNodeOptions, faults: FaultSettings | undefined): Promise<RunningStore> {
   const node = await StorageNode.open({ ...options, ...(faults && { faults: faults.options }) })
   try {
     if (faults !== undefined) node.faults.addAll(faults.rules)
@@ -104,7 +104,7 @@ async function startHere(options: StorageNodeOptions, faults: FaultRun | undefin
   }
 }
 
-async function startProcess(config: Config, faults: FaultRun | undefined): Promise<RunningStore> {
+async function startProcess(config: Config, faults: FaultSettings | undefined): Promise<RunningStore> {
   const child = await StoreProcess.start(config, faultArguments(faults))
   return {
     address: child.address,
@@ -116,10 +116,10 @@ async function startProcess(config: Config, faults: FaultRun | undefined): Promi
 }
 
 /** How often the replication status is polled. */
-const pollMs = 50
+const pollIntervalMs = 50
 
 /** Resolves when every region is fully replicated or shutdown is requested. */
-async function replicated(
+async function waitForReplication(
   { placementDriver }: PlacementDriverNode,
   storeCount: number,
   progress: ProgressLine,
@@ -127,16 +127,16 @@ async function replicated(
 ): Promise<void> {
   const clock = systemClock()
   for (;;) {
-    const { regionCount, wholeCount, voterCount } = placementDriver.replication()
-    const isWhole = regionCount > 0 && wholeCount === regionCount
-    const text = `replicating to ${storeCount} stores: ${wholeCount} of ${regionCount} regions have ${voterCount} replicas`
-    progress.show(text, isWhole)
-    if (isWhole || isStopped()) return
-    await sleep(clock, pollMs)
+    const { regionCount, replicatedCount, voterCount } = placementDriver.replication()
+    const isReplicated = regionCount > 0 && replicatedCount === regionCount
+    const text = `replicating to ${storeCount} stores: ${replicatedCount} of ${regionCount} regions have ${voterCount} replicas`
+    progress.show(text, isReplicated)
+    if (isReplicated || isStopped()) return
+    await sleep(clock, pollIntervalMs)
   }
 }
 
-function greeting(
+function formatBanner(
   pd: PlacementDriverNode,
   {
     pdAddress,
@@ -157,11 +157,11 @@ function greeting(
   return `
 StrataKV is ready (cluster ${pd.placementDriver.id}, ${stores.length} stores)
 
-  placement driver   ${pdAddress}      give this one to TiKV clients
+  placement driver   ${pdAddress}      connect TiKV clients here
 ${lines.join('\n')}
-  dashboard          ${dashboard}${hasFaults ? '\n  faults             /faults beside /metrics of each store' : ''}
+  dashboard          ${dashboard}${hasFaults ? '\n  faults             /faults on the status port of each store' : ''}
   data               ${data}
 
-Ctrl-C stops it.
+Press Ctrl-C to stop.
 `
 }

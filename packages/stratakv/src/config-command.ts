@@ -14,7 +14,7 @@ export function configCommand(): Command {
  * Returns a TOML file that documents every key. All keys are commented out, so the file has no effect until it is
  * edited.
  */
-export function defaultConfigFile(): string {
+function defaultConfigFile(): string {
   const tables = new Map<string, string[]>()
   for (const { key, default: value, doc } of describeKeys()) {
     const dot = key.lastIndexOf('.')

@@ -13,19 +13,16 @@ interface DoctorFlags {
 }
 
 /** Exit codes. Scripts depend on them, so they must not change. */
-export const doctorExitCodes = { healthy: 0, findings: 1, couldNotLook: 2 } as const
+const doctorExitCodes = { healthy: 0, findings: 1, failed: 2 } as const
 
 /** `stratakv doctor` examines the data directory of a node that is not running. */
 export function doctorCommand(): Command {
   return new Command('doctor')
     .description('Check the data directory of a stopped node, and optionally repair it.')
-    .option('-s, --data-dir <folder>', 'the data directory (default: ./stratakv-data)')
+    .option('-s, --data-dir <dir>', 'the data directory (default: ./stratakv-data)')
     .option('--repair', 'back up the affected files, repair them, and check the directory again')
     .option('--json', 'print the result as one JSON object')
-    .option(
-      '--scratch <folder>',
-      'directory for temporary copies of the logs (default: the system temporary directory)',
-    )
+    .option('--scratch <dir>', 'directory for temporary copies of the logs (default: the system temporary directory)')
     .addHelpText(
       'after',
       '\nExit codes: 0 healthy; 1 warnings or errors found; 2 the directory cannot be checked (in use, written by a newer\nversion, not a data directory, or unreadable). Nothing is modified without --repair.\n',
@@ -58,7 +55,7 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
       },
     )
     line.end()
-    process.stdout.write(flags.json ? `${doctorJson(report)}\n` : doctorText(report))
+    process.stdout.write(flags.json ? `${formatDoctorJson(report)}\n` : formatDoctorReport(report))
     const isHealthy = report.findings.every(({ severity }) => severity === 'info')
     process.exitCode = isHealthy ? doctorExitCodes.healthy : doctorExitCodes.findings
   } catch (error) {
@@ -69,17 +66,17 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
     }
     const text = error instanceof StrataError ? error.message : error instanceof Error ? error.stack : String(error)
     process.stderr.write(`error: ${text}\n`)
-    process.exitCode = doctorExitCodes.couldNotLook
+    process.exitCode = doctorExitCodes.failed
   }
 }
 
 /** Formats the report as JSON. 64-bit IDs become decimal strings. */
-export function doctorJson(report: DoctorReport): string {
+function formatDoctorJson(report: DoctorReport): string {
   return JSON.stringify(report, (_, value) => (typeof value === 'bigint' ? value.toString() : value))
 }
 
 /** Formats the report as human-readable text that ends in a newline. */
-export function doctorText({ directory, findings, repairs, facts }: DoctorReport): string {
+function formatDoctorReport({ directory, findings, repairs, facts }: DoctorReport): string {
   const { records, clusterIds } = facts
   const lines = [
     `${directory}`,
@@ -95,8 +92,8 @@ export function doctorText({ directory, findings, repairs, facts }: DoctorReport
   return `${lines.join('\n')}\n`
 }
 
-function findingLines({ severity, code, place, detail, advice }: Finding): string[] {
-  return [`${severity}: ${code} ${place}`, `  ${detail}`, `  advice: ${advice}`, '']
+function findingLines({ severity, code, location, detail, advice }: Finding): string[] {
+  return [`${severity}: ${code} ${location}`, `  ${detail}`, `  advice: ${advice}`, '']
 }
 
 function summary(findings: readonly Finding[]): string {

@@ -1,10 +1,10 @@
 import { systemClock } from '@stratakv/core'
 import { PdHttp } from '@stratakv/server'
 import { Command, Option } from 'commander'
-import { endpointsOf, pdDefault, secondsOf } from './backup-flags.ts'
-import { type SecurityFlags, securityOf } from './cluster-connection.ts'
+import { defaultPdAddress, parseEndpoints, parseSecondsFlag } from './backup-flags.ts'
+import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
 import { DrainWaitError, StoreDrainer } from './drain/store-drainer.ts'
-import { tellingErrors } from './node-run.ts'
+import { withErrorReporting } from './node-run.ts'
 import { ProgressLine } from './progress-line.ts'
 
 interface DrainFlags extends SecurityFlags {
@@ -21,50 +21,51 @@ export function drainCommand(): Command {
   return new Command('drain')
     .description('Evict all leaders from a store before a restart. The eviction ends when the store has restarted.')
     .argument('<store>', 'store ID or address')
-    .option('--pd <host:port,...>', 'address of the placement driver: of StrataKV or PD', pdDefault)
+    .option('--pd <host:port,...>', 'PD endpoints', defaultPdAddress)
     .option('--wait', 'wait until the store can be stopped without downtime')
     .addOption(
       new Option('--until-back', 'wait until the store has been restarted and has caught up').conflicts('wait'),
     )
-    .addOption(
-      new Option('--undo', 'cancel the drain without a restart').conflicts(['wait', 'untilBack']),
-    )
+    .addOption(new Option('--undo', 'cancel the drain without a restart').conflicts(['wait', 'untilBack']))
     .option('--timeout <duration>', 'maximum time to wait; a drain that takes longer is canceled', '10m')
     .option('--for <duration>', 'end the drain after this time, even if the store has not restarted', '30m')
-    .option('--ca-path <file>', 'certificates of the authorities that have signed the certificates of the cluster')
-    .option('--cert-path <file>', 'certificate of this client')
-    .option('--key-path <file>', 'private key of this client')
+    .option('--ca-path <file>', 'CA certificate file for TLS')
+    .option('--cert-path <file>', 'client certificate file for mutual TLS')
+    .option('--key-path <file>', 'private key file of the client certificate')
     .action(drain)
 }
 
-function drain(named: string, flags: DrainFlags): Promise<void> {
-  return tellingErrors(async () => {
-    const [timeoutMs, seconds] = [secondsOf('--timeout', flags.timeout) * 1000, secondsOf('--for', flags.for)]
+function drain(idOrAddress: string, flags: DrainFlags): Promise<void> {
+  return withErrorReporting(async () => {
+    const [timeoutMs, seconds] = [
+      parseSecondsFlag('--timeout', flags.timeout) * 1000,
+      parseSecondsFlag('--for', flags.for),
+    ]
     const clock = systemClock()
     const progress = new ProgressLine(process.stderr, clock)
-    const pd = new PdHttp({ endpoints: endpointsOf(flags.pd), security: securityOf(flags) })
+    const pd = new PdHttp({ endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) })
     const drainer = new StoreDrainer({ pd, clock, onProgress: (text) => progress.show(text) })
-    const target = await drainer.find(named)
+    const target = await drainer.find(idOrAddress)
     const name = `store ${target.store.id} (${target.store.address})`
-    const tell = (text: string) => {
+    const print = (text: string) => {
       progress.end()
       process.stdout.write(`${text}\n`)
     }
     try {
       if (flags.undo) {
         const isEnded = await drainer.end(target)
-        tell(isEnded ? `${name} accepts leaders again` : `${name} is not drained`)
+        print(isEnded ? `${name} accepts leaders again` : `${name} is not drained`)
         return
       }
       if (flags.untilBack) {
-        await drainer.awaitBack(target, timeoutMs)
-        tell(`${name} is back`)
+        await drainer.awaitRecovered(target, timeoutMs)
+        print(`${name} is back`)
         return
       }
       const outcome = await drainer.begin(target, seconds)
-      if (outcome === 'by-others')
-        tell(`${name}: evict-leader-scheduler is already evicting its leaders, until that scheduler is removed`)
-      else tell(`${name}: evicting leaders until it restarts, for at most ${flags.for}`)
+      if (outcome === 'already-evicted')
+        print(`${name}: evict-leader-scheduler is already evicting its leaders, until that scheduler is removed`)
+      else print(`${name}: evicting leaders until it restarts, for at most ${flags.for}`)
       if (!flags.wait) return
       try {
         await drainer.awaitStoppable(target, timeoutMs)
@@ -72,7 +73,7 @@ function drain(named: string, flags: DrainFlags): Promise<void> {
         if (error instanceof DrainWaitError && outcome === 'drained') await drainer.end(target)
         throw error
       }
-      tell(`${name} is safe to stop`)
+      print(`${name} is safe to stop`)
     } finally {
       progress.end()
     }

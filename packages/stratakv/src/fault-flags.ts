@@ -1,6 +1,6 @@
 import type { FaultOptions } from '@stratakv/server'
 import { type Command, Option } from 'commander'
-import { wholeNumber } from './flag-value.ts'
+import { parseIntegerFlag } from './flag-value.ts'
 
 export interface FaultFlags {
   readonly faults?: boolean
@@ -10,7 +10,7 @@ export interface FaultFlags {
 }
 
 /** A node's fault injection settings, parsed from {@link FaultFlags}. */
-export interface FaultRun {
+export interface FaultSettings {
   readonly options: FaultOptions
   /** Rules that apply from startup, one line each. */
   readonly rules: readonly string[]
@@ -23,26 +23,26 @@ export function addFaultFlags(command: Command, isHidden = false): Command {
     new Option('--fault <rule>', 'an initial fault rule, such as "KvPrewrite: ServerIsBusy 10%"; repeatable')
       .argParser((value, before: readonly string[]) => [...before, value])
       .default([]),
+    new Option('--fault-seed <number>', 'random seed; the same seed injects the same faults (default: random)'),
     new Option(
-      '--fault-seed <number>',
-      'random seed; the same seed injects the same faults (default: random)',
+      '--faults-exposed',
+      'allow fault injection on a node that other machines can reach (they can then break it)',
     ),
-    new Option('--faults-exposed', 'allow fault injection on a node that other machines can reach (they can then break it)'),
   ]
   for (const flag of flags) command.addOption(flag.hideHelp(isHidden))
   return command
 }
 
 /** Returns `undefined` if fault injection is disabled. @throws FlagValueError */
-export function faultRun({ faults, fault, faultSeed, faultsExposed }: FaultFlags): FaultRun | undefined {
+export function parseFaultFlags({ faults, fault, faultSeed, faultsExposed }: FaultFlags): FaultSettings | undefined {
   if (!faults && fault.length === 0) return undefined
   const seed =
-    faultSeed === undefined ? {} : { seed: wholeNumber('--fault-seed', faultSeed, 0, Number.MAX_SAFE_INTEGER) }
+    faultSeed === undefined ? {} : { seed: parseIntegerFlag('--fault-seed', faultSeed, 0, Number.MAX_SAFE_INTEGER) }
   return { options: { ...seed, exposed: faultsExposed ?? false }, rules: fault }
 }
 
 /** Returns the flags that pass the same fault settings to another process. */
-export function faultArguments(run: FaultRun | undefined): string[] {
+export function faultArguments(run: FaultSettings | undefined): string[] {
   if (run === undefined) return []
   const { options, rules } = run
   return [

@@ -5,15 +5,15 @@ export class FlagValueError extends StrataError {
   readonly code = 'STRATAKV_FLAG_VALUE'
   readonly flag: string
   readonly got: string
-  constructor(flag: string, got: string, takes: string) {
-    super(`invalid value ${JSON.stringify(got)} for ${flag}: expected ${takes}`)
+  constructor(flag: string, got: string, expected: string) {
+    super(`invalid value ${JSON.stringify(got)} for ${flag}: expected ${expected}`)
     this.flag = flag
     this.got = got
   }
 }
 
 /** Parses an integer flag within a range. @throws FlagValueError */
-export function wholeNumber(flag: string, got: string, min: number, max: number): number {
+export function parseIntegerFlag(flag: string, got: string, min: number, max: number): number {
   const value = /^\d+$/.test(got) ? Number(got) : Number.NaN
   if (!(value >= min && value <= max)) throw new FlagValueError(flag, got, `an integer from ${min} to ${max}`)
   return value

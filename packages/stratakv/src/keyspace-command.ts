@@ -1,9 +1,9 @@
 import { StrataError } from '@stratakv/core'
 import { PdHttp } from '@stratakv/server'
 import { Command } from 'commander'
-import { endpointsOf, pdDefault } from './backup-flags.ts'
-import { type SecurityFlags, securityOf } from './cluster-connection.ts'
-import { tellingErrors } from './node-run.ts'
+import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
+import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
+import { withErrorReporting } from './node-run.ts'
 
 interface KeyspaceFlags extends SecurityFlags {
   readonly pd: string
@@ -11,7 +11,7 @@ interface KeyspaceFlags extends SecurityFlags {
 }
 
 /** A keyspace as returned by PD's HTTP API. */
-export interface KeyspaceAnswer {
+export interface KeyspaceResponse {
   readonly id: number
   readonly name: string
   /** `ENABLED`, `DISABLED`, `ARCHIVED` or `TOMBSTONE`. */
@@ -22,7 +22,7 @@ export interface KeyspaceAnswer {
 }
 
 interface KeyspacePage {
-  readonly keyspaces: readonly KeyspaceAnswer[] | null
+  readonly keyspaces: readonly KeyspaceResponse[] | null
   readonly next_page_token: string
 }
 
@@ -48,16 +48,16 @@ const stateCommands = [
 export function keyspaceCommand(): Command {
   const keyspace = new Command('keyspace')
     .description('Manage keyspaces, which partition an API V2 cluster between applications.')
-    .option('--pd <host:port,...>', 'address of the placement driver: of StrataKV or PD', pdDefault)
-    .option('--ca-path <file>', 'certificates of the authorities that have signed the certificates of the cluster')
-    .option('--cert-path <file>', 'certificate of this client')
-    .option('--key-path <file>', 'private key of this client')
+    .option('--pd <host:port,...>', 'PD endpoints', defaultPdAddress)
+    .option('--ca-path <file>', 'CA certificate file for TLS')
+    .option('--cert-path <file>', 'client certificate file for mutual TLS')
+    .option('--key-path <file>', 'private key file of the client certificate')
     .option('--json', 'print JSON')
   const sub = (name: string, description: string) =>
     new Command(name).description(description).configureHelp({ showGlobalOptions: true })
   keyspace.addCommand(
     sub('list', 'List all keyspaces.').action((_, command: Command) =>
-      changing(command, async (pd) => keyspacesOf(pd)),
+      runAndPrint(command, async (pd) => listKeyspaces(pd)),
     ),
   )
   keyspace.addCommand(
@@ -65,8 +65,8 @@ export function keyspaceCommand(): Command {
       .argument('<name>', 'up to 20 letters, digits, - and _')
       .argument('[key=value...]', 'config entries, for use by your own tools')
       .action((name: string, entries: string[], _, command: Command) =>
-        changing(command, async (pd) => [
-          await pd.callV2<KeyspaceAnswer>('POST', '/keyspaces', { name, config: configOf(entries) }),
+        runAndPrint(command, async (pd) => [
+          await pd.callV2<KeyspaceResponse>('POST', '/keyspaces', { name, config: parseConfigEntries(entries) }),
         ]),
       ),
   )
@@ -75,10 +75,13 @@ export function keyspaceCommand(): Command {
       .argument('<name>', 'name of the keyspace')
       .argument('<key=value...>', 'new values; `key=` removes the entry')
       .action((name: string, entries: string[], _, command: Command) =>
-        changing(command, async (pd) => {
-          const changes = Object.entries(configOf(entries)).map(([key, value]) => [key, value === '' ? null : value])
+        runAndPrint(command, async (pd) => {
+          const changes = Object.entries(parseConfigEntries(entries)).map(([key, value]) => [
+            key,
+            value === '' ? null : value,
+          ])
           return [
-            await pd.callV2<KeyspaceAnswer>('PATCH', pathOf(name, 'config'), { config: Object.fromEntries(changes) }),
+            await pd.callV2<KeyspaceResponse>('PATCH', pathOf(name, 'config'), { config: Object.fromEntries(changes) }),
           ]
         }),
       ),
@@ -88,7 +91,9 @@ export function keyspaceCommand(): Command {
       sub(command, description)
         .argument('<name>', 'name of the keyspace')
         .action((name: string, _, command: Command) =>
-          changing(command, async (pd) => [await pd.callV2<KeyspaceAnswer>('PUT', pathOf(name, 'state'), { state })]),
+          runAndPrint(command, async (pd) => [
+            await pd.callV2<KeyspaceResponse>('PUT', pathOf(name, 'state'), { state }),
+          ]),
         ),
     )
   }
@@ -96,16 +101,16 @@ export function keyspaceCommand(): Command {
 }
 
 /** Runs a request, and prints the keyspaces that it returns. */
-function changing(command: Command, request: (pd: PdHttp) => Promise<readonly KeyspaceAnswer[]>): Promise<void> {
-  return tellingErrors(async () => {
+function runAndPrint(command: Command, request: (pd: PdHttp) => Promise<readonly KeyspaceResponse[]>): Promise<void> {
+  return withErrorReporting(async () => {
     const flags = command.optsWithGlobals<KeyspaceFlags>()
-    const shown = await request(new PdHttp({ endpoints: endpointsOf(flags.pd), security: securityOf(flags) }))
-    process.stdout.write(flags.json ? `${JSON.stringify(shown, undefined, 2)}\n` : keyspacesText(shown))
+    const shown = await request(new PdHttp({ endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) }))
+    process.stdout.write(flags.json ? `${JSON.stringify(shown, undefined, 2)}\n` : formatKeyspaces(shown))
   })
 }
 
-export async function keyspacesOf(pd: PdHttp): Promise<readonly KeyspaceAnswer[]> {
-  const all: KeyspaceAnswer[] = []
+async function listKeyspaces(pd: PdHttp): Promise<readonly KeyspaceResponse[]> {
+  const all: KeyspaceResponse[] = []
   for (let token = '0'; token !== ''; ) {
     const page = await pd.callV2<KeyspacePage>('GET', `/keyspaces?limit=${pageSize}&page_token=${token}`)
     all.push(...(page.keyspaces ?? []))
@@ -114,7 +119,7 @@ export async function keyspacesOf(pd: PdHttp): Promise<readonly KeyspaceAnswer[]
   return all
 }
 
-export function keyspacesText(keyspaces: readonly KeyspaceAnswer[]): string {
+export function formatKeyspaces(keyspaces: readonly KeyspaceResponse[]): string {
   const rows = keyspaces.map(({ id, name, state, created_at: createdAt, config = {} }) => [
     String(id),
     name,
@@ -139,7 +144,7 @@ function pathOf(name: string, what: 'config' | 'state'): string {
 }
 
 /** @throws ConfigEntryError */
-function configOf(entries: readonly string[]): Record<string, string> {
+function parseConfigEntries(entries: readonly string[]): Record<string, string> {
   return Object.fromEntries(
     entries.map((entry) => {
       const at = entry.indexOf('=')

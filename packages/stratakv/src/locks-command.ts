@@ -3,10 +3,10 @@ import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import { callHttp, type LocksReport, readToken } from '@stratakv/server'
 import { Command } from 'commander'
-import { endpointsOf, pdDefault } from './backup-flags.ts'
-import { type SecurityFlags, securityOf } from './cluster-connection.ts'
-import { locksText, type StoreLocks } from './locks-text.ts'
-import { tellingErrors } from './node-run.ts'
+import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
+import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
+import { formatLocks, type StoreLocks } from './locks-format.ts'
+import { withErrorReporting } from './node-run.ts'
 
 interface LocksFlags extends SecurityFlags {
   readonly pd: string
@@ -14,38 +14,38 @@ interface LocksFlags extends SecurityFlags {
 }
 
 /** The locks of a store could not be fetched. */
-export class NoLocksReportError extends StrataError {
+class NoLocksReportError extends StrataError {
   readonly code = 'STRATAKV_NO_LOCKS_REPORT'
 }
 
 /** A store that does not respond within this time is skipped. */
-const maxAnswerMs = 5000
+const requestTimeoutMs = 5000
 
 /** `stratakv locks` shows the locks of a running cluster. */
 export function locksCommand(): Command {
   return new Command('locks')
     .description('Show the locks of a running cluster: holders, waiters and deadlocks.')
-    .option('--pd <host:port,...>', 'address of the placement driver', pdDefault)
-    .option('--ca-path <file>', 'certificates of the authorities that have signed the certificates of the cluster')
-    .option('--cert-path <file>', 'certificate of this client')
-    .option('--key-path <file>', 'private key of this client')
+    .option('--pd <host:port,...>', 'PD endpoints', defaultPdAddress)
+    .option('--ca-path <file>', 'CA certificate file for TLS')
+    .option('--cert-path <file>', 'client certificate file for mutual TLS')
+    .option('--key-path <file>', 'private key file of the client certificate')
     .option('--json', 'print one JSON object per store')
     .action(showLocks)
 }
 
 function showLocks(flags: LocksFlags): Promise<void> {
-  return tellingErrors(async () => {
+  return withErrorReporting(async () => {
     const clock = systemClock()
     const deps = { clock, random: systemRandom() }
-    const security = securityOf(flags)
+    const security = toSecurityOptions(flags)
     const rpc = grpcRpc(deps, security === undefined ? {} : { security })
-    const placementDriver = new PdClient({ ...deps, rpc }, { endpoints: endpointsOf(flags.pd) })
+    const placementDriver = new PdClient({ ...deps, rpc }, { endpoints: parseEndpoints(flags.pd), failFast: true })
     try {
       const stores = await placementDriver.stores({ includeTombstones: false })
       const token = await readToken(placementDriver.records, deps.random)
       const all = await Promise.all(
         stores.map(
-          async (store): Promise<StoreLocks> => ({ storeId: store.id, locks: await locksOf(store, token, flags) }),
+          async (store): Promise<StoreLocks> => ({ storeId: store.id, locks: await fetchLocks(store, token, flags) }),
         ),
       )
       if (flags.json) {
@@ -53,7 +53,7 @@ function showLocks(flags: LocksFlags): Promise<void> {
           const shown = locks instanceof Error ? { error: locks.message } : locks
           process.stdout.write(`${JSON.stringify({ store_id: storeId, ...shown })}\n`)
         }
-      } else process.stdout.write(locksText(all, clock.unixMs()))
+      } else process.stdout.write(formatLocks(all, clock.unixMs()))
     } finally {
       placementDriver.close()
       await rpc.close()
@@ -65,7 +65,7 @@ function showLocks(flags: LocksFlags): Promise<void> {
  * @param token the cluster's access token. A store that is reachable from other machines requires it or a client
  * certificate.
  */
-async function locksOf(
+async function fetchLocks(
   { statusAddress }: StoreMeta,
   token: string,
   flags: SecurityFlags,
@@ -77,8 +77,8 @@ async function locksOf(
       address: statusAddress,
       path: '/locks',
       headers: { authorization: `Bearer ${token}` },
-      security: securityOf(flags),
-      timeoutMs: maxAnswerMs,
+      security: toSecurityOptions(flags),
+      timeoutMs: requestTimeoutMs,
     })
     if (status === 404) return new NoLocksReportError('it is not a StrataKV store')
     if (status !== 200) return new NoLocksReportError(`its status port returned HTTP ${status}`)

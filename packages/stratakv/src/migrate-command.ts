@@ -4,11 +4,11 @@ import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import { PdHttp } from '@stratakv/server'
 import { Command } from 'commander'
-import { ApiMigration, MigrationRefusedError } from './api-migration/api-migration.ts'
-import { keepKeyspaceBorders } from './api-migration/border-rule.ts'
+import { ApiMigration, MigrationRejectedError } from './api-migration/api-migration.ts'
+import { enforceKeyspaceBoundaries } from './api-migration/boundary-rule.ts'
 import { checkKeys, type KeyCheck } from './api-migration/key-check.ts'
-import { endpointsOf, pdDefault, runInterruptibly } from './backup-flags.ts'
-import { type SecurityFlags, securityOf } from './cluster-connection.ts'
+import { defaultPdAddress, parseEndpoints, runInterruptibly } from './backup-flags.ts'
+import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
 import { ProgressLine } from './progress-line.ts'
 
 interface MigrateFlags extends SecurityFlags {
@@ -32,11 +32,9 @@ export function migrateCommand(): Command {
     .action((flags: ApiV2Flags) => (flags.check ? check(flags) : begin(flags)))
   const commit = withConnection(new Command('commit'))
     .description('Stop serving API V1 clients and remove the old data. Irreversible.')
-    .action((_: MigrateFlags, command: Command) => commitMove(command.optsWithGlobals()))
+    .action((_: MigrateFlags, command: Command) => commitMigration(command.optsWithGlobals()))
   const rollback = withConnection(new Command('rollback'))
-    .description(
-      'Return to API V1, keeping all writes from both V1 and V2 clients. Possible until "commit".',
-    )
+    .description('Return to API V1, keeping all writes from both V1 and V2 clients. Possible until "commit".')
     .action((_: MigrateFlags, command: Command) => rollBack(command.optsWithGlobals()))
   return new Command('migrate')
     .description('Migrate a running cluster to another format.')
@@ -45,28 +43,28 @@ export function migrateCommand(): Command {
 
 function withConnection(command: Command): Command {
   return command
-    .option('--pd <host:port,...>', 'address of the placement driver: of StrataKV or PD', pdDefault)
-    .option('--ca-path <file>', 'certificates of the authorities that have signed the certificates of the cluster')
-    .option('--cert-path <file>', 'certificate of this client')
-    .option('--key-path <file>', 'private key of this client')
+    .option('--pd <host:port,...>', 'PD endpoints', defaultPdAddress)
+    .option('--ca-path <file>', 'CA certificate file for TLS')
+    .option('--cert-path <file>', 'client certificate file for mutual TLS')
+    .option('--key-path <file>', 'private key file of the client certificate')
 }
 
 /** The context of one command invocation. */
-interface Tools {
+interface CommandContext {
   readonly migration: ApiMigration
   readonly checkKeys: () => Promise<KeyCheck>
   readonly signal: AbortSignal
-  readonly tell: (text: string) => void
+  readonly print: (text: string) => void
 }
 
-function withCluster(flags: MigrateFlags, run: (tools: Tools) => Promise<void>): Promise<void> {
+function withCluster(flags: MigrateFlags, run: (tools: CommandContext) => Promise<void>): Promise<void> {
   return runInterruptibly(async (signal) => {
     const deps = { clock: systemClock(), random: systemRandom() }
-    const security = securityOf(flags)
-    const endpoints = endpointsOf(flags.pd)
+    const security = toSecurityOptions(flags)
+    const endpoints = parseEndpoints(flags.pd)
     const progress = new ProgressLine(process.stderr, deps.clock)
     const rpc = grpcRpc(deps, security === undefined ? {} : { security })
-    const placementDriver = new PdClient({ ...deps, rpc }, { endpoints })
+    const placementDriver = new PdClient({ ...deps, rpc }, { endpoints, failFast: true })
     const client = createClient(
       { ...deps, rpc, placementDriver, telemetry: noTelemetry() },
       { requestSource: 'stratakv-migrate' },
@@ -76,16 +74,16 @@ function withCluster(flags: MigrateFlags, run: (tools: Tools) => Promise<void>):
       clock: deps.clock,
       records: placementDriver.records,
       placementDriver,
-      keepBorders: (isKept) => keepKeyspaceBorders(pdHttp, isKept),
+      enforceBoundaries: (isKept) => enforceKeyspaceBoundaries(pdHttp, isKept),
       onProgress: (text) => progress.show(text),
     })
-    const tell = (text: string) => {
+    const print = (text: string) => {
       progress.end()
       process.stdout.write(`${text}\n`)
     }
     try {
-      const look = () => checkKeys(client.raw, (count) => progress.show(`checking: ${count} keys`), signal)
-      await run({ migration, checkKeys: look, signal, tell })
+      const runCheck = () => checkKeys(client.raw, (count) => progress.show(`checking: ${count} keys`), signal)
+      await run({ migration, checkKeys: runCheck, signal, print })
     } finally {
       progress.end()
       await client.close()
@@ -95,49 +93,51 @@ function withCluster(flags: MigrateFlags, run: (tools: Tools) => Promise<void>):
   })
 }
 
-/** @throws MigrationRefusedError listing the blocking keys */
-function judge({ inTheWay, inTheWayCount, rawKeyCount, tidbKeyCount }: KeyCheck): string {
-  if (inTheWayCount > 0) {
-    const listed = inTheWay.map(({ key, columnFamily, reason }) => `${key} in column family ${columnFamily}: ${reason}`)
-    const rest = inTheWayCount > inTheWay.length ? [`and ${inTheWayCount - inTheWay.length} more`] : []
-    throw new MigrationRefusedError(`${inTheWayCount} keys block the migration`, [...listed, ...rest])
+/** @throws MigrationRejectedError listing the blocking keys */
+function summarizeKeyCheck({ blockingKeys, blockingKeyCount, rawKeyCount, tidbKeyCount }: KeyCheck): string {
+  if (blockingKeyCount > 0) {
+    const listed = blockingKeys.map(
+      ({ key, columnFamily, reason }) => `${key} in column family ${columnFamily}: ${reason}`,
+    )
+    const rest = blockingKeyCount > blockingKeys.length ? [`and ${blockingKeyCount - blockingKeys.length} more`] : []
+    throw new MigrationRejectedError(`${blockingKeyCount} keys block the migration`, [...listed, ...rest])
   }
   const tidb = tidbKeyCount === 0 ? '' : `; ${tidbKeyCount} TiDB entries are left unchanged`
   return `${rawKeyCount} raw keys can be migrated to API V2${tidb}`
 }
 
 function check(flags: ApiV2Flags): Promise<void> {
-  return withCluster(flags, async ({ migration, checkKeys, tell }) => {
+  return withCluster(flags, async ({ migration, checkKeys, print }) => {
     const { phase } = (await migration.view()).state
-    if (phase === 'committed' || phase === 'finished') return tell('the cluster already uses API V2')
-    tell(judge(await checkKeys()))
+    if (phase === 'committed' || phase === 'finished') return print('the cluster already uses API V2')
+    print(summarizeKeyCheck(await checkKeys()))
   })
 }
 
 function begin(flags: ApiV2Flags): Promise<void> {
-  return withCluster(flags, async ({ migration, checkKeys, signal, tell }) => {
+  return withCluster(flags, async ({ migration, checkKeys, signal, print }) => {
     const { phase } = (await migration.view()).state
-    if (phase === 'committed' || phase === 'finished') return tell('the cluster already uses API V2')
-    if (phase === 'none') tell(judge(await checkKeys()))
+    if (phase === 'committed' || phase === 'finished') return print('the cluster already uses API V2')
+    if (phase === 'none') print(summarizeKeyCheck(await checkKeys()))
     await migration.begin(signal)
-    tell('the cluster now serves both API V1 and API V2 clients')
+    print('the cluster now serves both API V1 and API V2 clients')
     await migration.awaitCopied(signal)
-    tell('all keys have been copied. Switch all clients to API V2, then run: stratakv migrate api-v2 commit')
+    print('all keys have been copied. Switch all clients to API V2, then run: stratakv migrate api-v2 commit')
   })
 }
 
-function commitMove(flags: MigrateFlags): Promise<void> {
-  return withCluster(flags, async ({ migration, signal, tell }) => {
+function commitMigration(flags: MigrateFlags): Promise<void> {
+  return withCluster(flags, async ({ migration, signal, print }) => {
     await migration.commit(signal)
-    tell('the cluster now uses API V2. Set storage.api-version = 2 in the configuration file of each store')
+    print('the cluster now uses API V2. Set storage.api-version = 2 in the configuration file of each store')
     await migration.awaitFinished(signal)
-    tell('the old data has been removed')
+    print('the old data has been removed')
   })
 }
 
 function rollBack(flags: MigrateFlags): Promise<void> {
-  return withCluster(flags, async ({ migration, signal, tell }) => {
+  return withCluster(flags, async ({ migration, signal, print }) => {
     await migration.rollBack(signal)
-    tell('the cluster uses API V1')
+    print('the cluster uses API V1')
   })
 }

@@ -9,16 +9,16 @@ import {
   StorageNode,
   type UnknownKey,
 } from '@stratakv/server'
-import type { FaultRun } from './fault-flags.ts'
+import type { FaultSettings } from './fault-flags.ts'
 
-export interface NodeRun {
+export interface RunNodeOptions {
   readonly checked: CheckedConfig
   /** The source file of the configuration. Online configuration changes are written back to it. */
   readonly configFile?: string | undefined
   /** The data location shown in the startup banner, such as a directory or `in memory`. */
   readonly data: string
   /** If omitted, fault injection is disabled. */
-  readonly faults?: FaultRun | undefined
+  readonly faults?: FaultSettings | undefined
 }
 
 /** The log goes to standard error by default. Standard output is reserved for machine-readable output. */
@@ -29,10 +29,10 @@ const stderrFd = 2
  *
  * @throws any startup or shutdown error, after closing the node
  */
-export async function runNode({ checked, configFile, data, faults }: NodeRun): Promise<void> {
+export async function runNode({ checked, configFile, data, faults }: RunNodeOptions): Promise<void> {
   const { config, unknownKeys } = checked
   const logger = openLog(config)
-  warnOfUnknownKeys(unknownKeys, logger)
+  warnAboutUnknownKeys(unknownKeys, logger)
   const stop = stopSignal()
   const stopping = new AbortController()
   void stop.then(() => stopping.abort())
@@ -56,7 +56,7 @@ export async function runNode({ checked, configFile, data, faults }: NodeRun): P
   try {
     if (faults !== undefined) node.faults.addAll(faults.rules)
     const endpoints = await node.serve()
-    greet(greeting(node, endpoints, data, faults === undefined ? undefined : node.faults.seed), logger)
+    printBanner(formatBanner(node, endpoints, data, faults === undefined ? undefined : node.faults.seed), logger)
     reason = await Promise.race([stop, failure(node)])
   } catch (error) {
     await node.close()
@@ -86,7 +86,7 @@ async function failure(node: StorageNode): Promise<string> {
   return `disk failure (${error.message})`
 }
 
-export function warnOfUnknownKeys(unknownKeys: readonly UnknownKey[], logger: Logger): void {
+export function warnAboutUnknownKeys(unknownKeys: readonly UnknownKey[], logger: Logger): void {
   for (const { key, nearest } of unknownKeys) {
     logger.warn(`ignoring unknown configuration key ${key}${nearest ? `; did you mean ${nearest}?` : ''}`)
   }
@@ -111,7 +111,7 @@ export function openLog(config: Config): Logger {
  * Runs a command. If it fails, prints the error and sets exit code 1. Errors other than StrataError are bugs and are printed with their
  * stack.
  */
-export async function tellingErrors(run: () => Promise<void>): Promise<void> {
+export async function withErrorReporting(run: () => Promise<void>): Promise<void> {
   try {
     await run()
   } catch (error) {
@@ -130,11 +130,11 @@ const exitCodeOf = { SIGINT: 130, SIGTERM: 143 } as const
  */
 export function stopSignal(): Promise<string> {
   return new Promise((resolve) => {
-    let isAsked = false
+    let isStopping = false
     for (const signal of ['SIGINT', 'SIGTERM'] as const) {
       process.on(signal, () => {
-        if (isAsked) process.exit(exitCodeOf[signal])
-        isAsked = true
+        if (isStopping) process.exit(exitCodeOf[signal])
+        isStopping = true
         resolve(signal)
       })
     }
@@ -146,12 +146,12 @@ export function stopSignal(): Promise<string> {
 }
 
 /** Prints the startup banner. The node keeps serving if standard output is closed, as with `| head`. */
-export function greet(text: string, logger: Logger): void {
+export function printBanner(text: string, logger: Logger): void {
   process.stdout.on('error', (error) => logger.debug('failed to write the startup banner', { error: String(error) }))
   process.stdout.write(text)
 }
 
-function greeting(node: StorageNode, endpoints: Endpoints, data: string, faultSeed: number | undefined): string {
+function formatBanner(node: StorageNode, endpoints: Endpoints, data: string, faultSeed: number | undefined): string {
   const { pd, store, status, dashboard } = endpoints
   const isSecured = node.config['security.cert-path'] !== ''
   const join = node.config['embedded-pd.join']
@@ -165,7 +165,7 @@ function greeting(node: StorageNode, endpoints: Endpoints, data: string, faultSe
   return `
 StrataKV is ready (cluster ${node.clusterId}${isSecured ? ', TLS' : ''})
 
-  placement driver   ${pds.join(',')}      give ${pds.length > 1 ? 'these' : 'this one'} to TiKV clients
+  placement driver   ${pds.join(',')}      connect TiKV clients here
   store              ${store}
   status             ${status === undefined ? 'off' : `${scheme}://${status}/metrics`}
   dashboard          ${dashboard ?? 'off'}
@@ -174,6 +174,6 @@ StrataKV is ready (cluster ${node.clusterId}${isSecured ? ', TLS' : ''})
   Go:      rawkv.NewClientWithOpts(ctx, []string{${pds.map((address) => `"${address}"`).join(', ')}})
   go-ycsb: go-ycsb load tikv -P workloads/workloada -p tikv.pd=${pds.join(',')} -p tikv.type=raw
 
-Ctrl-C stops it.
+Press Ctrl-C to stop.
 `
 }

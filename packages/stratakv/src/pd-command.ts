@@ -7,7 +7,7 @@ import {
 } from '@stratakv/server'
 import { Command } from 'commander'
 import { nodeConfig } from './node-flags.ts'
-import { greet, openLog, stopSignal, tellingErrors, warnOfUnknownKeys } from './node-run.ts'
+import { openLog, printBanner, stopSignal, warnAboutUnknownKeys, withErrorReporting } from './node-run.ts'
 import { pdMembersCommand } from './pd-members-command.ts'
 import { pdStatusCommand } from './pd-status-command.ts'
 
@@ -33,7 +33,7 @@ export function pdCommand(): Command {
   return new Command('pd')
     .description('Run a standalone PD (placement driver). Start stores with `server --pd-endpoints`.')
     .option('-C, --config <file>', 'TOML configuration file (see the replication.* and schedule.* keys)')
-    .option('-s, --data-dir <folder>', 'data directory; PD uses its pd/ subdirectory (default: ./stratakv-data)')
+    .option('-s, --data-dir <dir>', 'data directory; PD uses its pd/ subdirectory (default: ./stratakv-data)')
     .option('--memory', 'keep all data in memory')
     .option('-A, --addr <host:port>', 'listen address for clients and stores (default: 127.0.0.1:2379)')
     .option('--advertise-addr <host:port>', 'address advertised to clients (default: --addr)')
@@ -48,7 +48,7 @@ export function pdCommand(): Command {
 }
 
 function runPd(flags: PdFlags): Promise<void> {
-  return tellingErrors(async () => {
+  return withErrorReporting(async () => {
     const given = Object.entries(keyOfFlag).map(([flag, key]) => [key, flags[flag as keyof typeof keyOfFlag]])
     const engine = flags.memory ? { 'storage.engine': 'memory' } : {}
     const { config, unknownKeys } = nodeConfig({
@@ -56,7 +56,7 @@ function runPd(flags: PdFlags): Promise<void> {
       flags: { ...Object.fromEntries(given), ...engine, 'embedded-pd.join': flags.join?.split(',') },
     })
     const logger = openLog(config)
-    warnOfUnknownKeys(unknownKeys, logger)
+    warnAboutUnknownKeys(unknownKeys, logger)
     const stop = stopSignal()
     const options = {
       directory: `${config['storage.data-dir']}/pd`,
@@ -71,8 +71,8 @@ function runPd(flags: PdFlags): Promise<void> {
     }
     await using pd = await PlacementDriverNode.open(options)
     const address = await pd.serve()
-    greet(
-      `\nStrataKV's placement driver is ready (cluster ${pd.placementDriver.id})\n\n  placement driver   ${address}      stratakv server --pd-endpoints ${address}\n  dashboard          ${await pd.dashboardUrl()}\n\nCtrl-C stops it.\n`,
+    printBanner(
+      `\nStrataKV PD is ready (cluster ${pd.placementDriver.id})\n\n  placement driver   ${address}      stratakv server --pd-endpoints ${address}\n  dashboard          ${await pd.dashboardUrl()}\n\nPress Ctrl-C to stop.\n`,
       logger,
     )
     logger.info(`${await stop}: shutting down`)
@@ -90,8 +90,8 @@ async function runMember(
   try {
     const clusterId = await member.ready(stopping.signal)
     const all = member.join.join(',')
-    greet(
-      `\nThis member of StrataKV's placement driver is ready (cluster ${clusterId})\n\n  member             ${member.address}\n  placement driver   stratakv server --pd-endpoints ${all}\n  dashboard          ${await member.dashboardUrl(stopping.signal)}\n\nCtrl-C stops it.\n`,
+    printBanner(
+      `\nStrataKV PD member is ready (cluster ${clusterId})\n\n  member             ${member.address}\n  placement driver   stratakv server --pd-endpoints ${all}\n  dashboard          ${await member.dashboardUrl(stopping.signal)}\n\nPress Ctrl-C to stop.\n`,
       logger,
     )
   } catch (error) {

@@ -1,10 +1,10 @@
 import { sleep, systemClock } from '@stratakv/core'
 import { clusterStatus, PdHttp } from '@stratakv/server'
 import { Command } from 'commander'
-import { endpointsOf, pdDefault } from './backup-flags.ts'
-import { type SecurityFlags, securityOf } from './cluster-connection.ts'
-import { tellingErrors } from './node-run.ts'
-import { statusText } from './status-text.ts'
+import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
+import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
+import { withErrorReporting } from './node-run.ts'
+import { formatStatus } from './status-format.ts'
 
 interface StatusFlags extends SecurityFlags {
   readonly pd: string
@@ -12,7 +12,7 @@ interface StatusFlags extends SecurityFlags {
   readonly watch?: boolean
 }
 
-const watchMs = 2000
+const watchIntervalMs = 2000
 /** Moves the cursor to the top and clears the screen below it. */
 const clearScreen = '\u001b[H\u001b[J'
 
@@ -20,22 +20,22 @@ const clearScreen = '\u001b[H\u001b[J'
 export function pdStatusCommand(): Command {
   return new Command('status')
     .description('Show the stores, regions, schedulers and running operators of a cluster.')
-    .option('--pd <host:port,...>', 'address of the placement driver: of StrataKV or PD', pdDefault)
+    .option('--pd <host:port,...>', 'PD endpoints', defaultPdAddress)
     .option('--watch', 'refresh every two seconds')
     .option('--json', 'print a JSON object (one per line with --watch)')
-    .option('--ca-path <file>', 'certificates of the authorities that have signed the certificates of the cluster')
-    .option('--cert-path <file>', 'certificate of this client')
-    .option('--key-path <file>', 'private key of this client')
+    .option('--ca-path <file>', 'CA certificate file for TLS')
+    .option('--cert-path <file>', 'client certificate file for mutual TLS')
+    .option('--key-path <file>', 'private key file of the client certificate')
     .action(showStatus)
 }
 
 function showStatus(flags: StatusFlags): Promise<void> {
-  return tellingErrors(async () => {
+  return withErrorReporting(async () => {
     const clock = systemClock()
-    const pd = new PdHttp({ endpoints: endpointsOf(flags.pd), security: securityOf(flags) })
+    const pd = new PdHttp({ endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) })
     const show = async () => {
       const status = await clusterStatus(pd, Math.floor(clock.unixMs() / 1000))
-      return flags.json ? `${JSON.stringify(status)}\n` : statusText(status)
+      return flags.json ? `${JSON.stringify(status)}\n` : formatStatus(status)
     }
     if (!flags.watch) {
       process.stdout.write(await show())
@@ -46,7 +46,7 @@ function showStatus(flags: StatusFlags): Promise<void> {
       // Keep watching after an error: PD may be changing its leader.
       const text = await show().catch((error: Error) => `${error.message}\n`)
       process.stdout.write(`${before}${text}`)
-      await sleep(clock, watchMs)
+      await sleep(clock, watchIntervalMs)
     }
   })
 }

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command } from 'commander'
 import { runCluster } from './cluster-run.ts'
-import { addFaultFlags, type FaultFlags, type FaultRun, faultRun } from './fault-flags.ts'
-import { FlagValueError, wholeNumber } from './flag-value.ts'
+import { addFaultFlags, type FaultFlags, type FaultSettings, parseFaultFlags } from './fault-flags.ts'
+import { FlagValueError, parseIntegerFlag } from './flag-value.ts'
 import { type KeyValues, nodeConfig } from './node-flags.ts'
-import { runNode, tellingErrors } from './node-run.ts'
+import { runNode, withErrorReporting } from './node-run.ts'
 
 interface PlaygroundFlags extends FaultFlags {
   readonly stores: string
@@ -25,7 +25,7 @@ const maxStoreCount = 100
  * Shorter intervals than in production, so that the cluster reacts within seconds. The configuration file can override
  * them.
  */
-const livelyDefaults: KeyValues = {
+const fastTickDefaults: KeyValues = {
   'raftstore.raft-base-tick-interval': '100ms',
   'raftstore.pd-heartbeat-tick-interval': '1s',
   'raftstore.pd-store-heartbeat-tick-interval': '1s',
@@ -42,7 +42,7 @@ export function playgroundCommand(): Command {
     )
     .option('--stores <count>', 'number of stores; each region has a replica on up to three of them', '1')
     .option('--processes', 'run each store in a separate process, so that you can kill one')
-    .option('--dir <folder>', 'data directory to keep (default: a temporary directory, removed on exit)')
+    .option('--dir <dir>', 'data directory to keep (default: a temporary directory, removed on exit)')
     .option('--memory', 'keep all data in memory')
     .option(
       '--base-port <port>',
@@ -62,12 +62,12 @@ export function playgroundCommand(): Command {
 }
 
 function runPlayground(flags: PlaygroundFlags): Promise<void> {
-  return tellingErrors(async () => {
-    const storeCount = wholeNumber('--stores', flags.stores, 1, maxStoreCount)
+  return withErrorReporting(async () => {
+    const storeCount = parseIntegerFlag('--stores', flags.stores, 1, maxStoreCount)
     if (flags.memory && flags.dir !== undefined) {
       throw new FlagValueError('--dir', flags.dir, 'no directory when --memory is set')
     }
-    const faults = faultRun(flags)
+    const faults = parseFaultFlags(flags)
     const isCluster = storeCount > 1 || flags.processes === true
     const runOne = (engine: KeyValues, data: string) =>
       runNode({
@@ -92,10 +92,10 @@ function runPlayground(flags: PlaygroundFlags): Promise<void> {
 }
 
 /** Returns a function that runs a cluster. The directories of its stores are below the configured `storage.data-dir`. */
-function clusterRun(flags: PlaygroundFlags, storeCount: number, faults: FaultRun | undefined) {
+function clusterRun(flags: PlaygroundFlags, storeCount: number, faults: FaultSettings | undefined) {
   return (engine: KeyValues, data: string): Promise<void> => {
     const checked = nodeConfig({
-      defaults: { 'log.level': 'warn', ...livelyDefaults },
+      defaults: { 'log.level': 'warn', ...fastTickDefaults },
       file: flags.config,
       flags: { 'log.level': flags.logLevel, ...addresses(flags.basePort, storeCount), ...engine },
     })
@@ -121,7 +121,7 @@ function addressOf(basePort: string | undefined, at: number, offset: 1 | 2, defa
 
 function addresses(basePort: string | undefined, storeCount: number): KeyValues {
   if (basePort === undefined) return {}
-  const base = wholeNumber('--base-port', basePort, 0, maxPort - 2 * storeCount)
+  const base = parseIntegerFlag('--base-port', basePort, 0, maxPort - 2 * storeCount)
   return {
     'embedded-pd.addr': `127.0.0.1:${base}`,
     'server.addr': addressOf(basePort, 0, 1, 20160),

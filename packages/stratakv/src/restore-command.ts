@@ -1,9 +1,9 @@
 import { GiB, KiB } from '@stratakv/core'
 import { Command } from 'commander'
 import { defaultRestoreOptions, restoreBackup } from './backup/restore-backup.ts'
-import { backupTools, outcomeText } from './backup-command.ts'
-import { countOf, endpointsOf, pdDefault, runInterruptibly, sizeOf } from './backup-flags.ts'
-import { connectCluster, type KeyspaceFlags, type SecurityFlags, securityOf } from './cluster-connection.ts'
+import { backupTools, formatBackupSummary } from './backup-command.ts'
+import { defaultPdAddress, parseCountFlag, parseEndpoints, parseSizeFlag, runInterruptibly } from './backup-flags.ts'
+import { connectCluster, type KeyspaceFlags, type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
 
 interface RestoreFlags extends SecurityFlags, KeyspaceFlags {
   readonly pd: string
@@ -24,24 +24,18 @@ export function restoreCommand(): Command {
     .description(
       'Verify a backup and restore it into a running StrataKV or TiKV cluster, or resume an interrupted restore.',
     )
-    .argument('<folder>', 'directory of a complete backup')
-    .option('--pd <host:port,...>', 'address of the placement driver', pdDefault)
-    .option('--ca-path <file>', 'certificates of the authorities that have signed the certificates of the cluster')
-    .option('--cert-path <file>', 'the certificate of this command, for a cluster that asks for one')
-    .option('--key-path <file>', 'the key of this certificate')
-    .option(
-      '--keyspace <name>',
-      'keyspace to restore into (API V2 only); the backup may be of any API version',
-    )
+    .argument('<dir>', 'directory of a complete backup')
+    .option('--pd <host:port,...>', 'PD endpoints', defaultPdAddress)
+    .option('--ca-path <file>', 'CA certificate file for TLS')
+    .option('--cert-path <file>', 'client certificate file for mutual TLS')
+    .option('--key-path <file>', 'private key file of the client certificate')
+    .option('--keyspace <name>', 'keyspace to restore into (API V2 only); the backup may be of any API version')
     .option('--ttl', 'the cluster has TTL enabled (default: detected from the stores)')
     .option('--overwrite', 'allow a non-empty range: keys in the backup are overwritten, others are kept')
     .option('--no-compare', 'do not compare the cluster with the backup at the end')
     .option('--rate-limit <size>', 'bytes per second, such as 20MiB (default: no limit)')
-    .option(
-      '--concurrency <count>',
-      `number of concurrent writes (default: ${defaultRestoreOptions.concurrency})`,
-    )
-    .option('--journal <folder>', 'directory for the progress journal (default: the backup directory)')
+    .option('--concurrency <count>', `number of concurrent writes (default: ${defaultRestoreOptions.concurrency})`)
+    .option('--journal <dir>', 'directory for the progress journal (default: the backup directory)')
     .option('--json', 'print the result as one JSON object')
     .action(runRestore)
 }
@@ -49,7 +43,7 @@ export function restoreCommand(): Command {
 function runRestore(directory: string, flags: RestoreFlags): Promise<void> {
   return runInterruptibly(async (signal) => {
     const tools = backupTools()
-    await using connection = await connectCluster(tools, endpointsOf(flags.pd), securityOf(flags), flags)
+    await using connection = await connectCluster(tools, parseEndpoints(flags.pd), toSecurityOptions(flags), flags)
     const manifest = await restoreBackup(
       { ...tools, cluster: connection.cluster },
       {
@@ -60,13 +54,13 @@ function runRestore(directory: string, flags: RestoreFlags): Promise<void> {
         compare: flags.compare,
         ...(flags.rateLimit === undefined
           ? {}
-          : { maxBytesPerSecond: sizeOf('--rate-limit', flags.rateLimit, rateLimits) }),
+          : { maxBytesPerSecond: parseSizeFlag('--rate-limit', flags.rateLimit, rateLimits) }),
         ...(flags.concurrency === undefined
           ? {}
-          : { concurrency: countOf('--concurrency', flags.concurrency, maxConcurrency) }),
+          : { concurrency: parseCountFlag('--concurrency', flags.concurrency, maxConcurrency) }),
         signal,
       },
     )
-    process.stdout.write(outcomeText('restored', directory, manifest, flags.json))
+    process.stdout.write(formatBackupSummary('restored', directory, manifest, flags.json))
   })
 }

@@ -1,8 +1,8 @@
 import type { ConfigKeyName } from '@stratakv/server'
 import { Command } from 'commander'
-import { addFaultFlags, type FaultFlags, faultRun } from './fault-flags.ts'
+import { addFaultFlags, type FaultFlags, parseFaultFlags } from './fault-flags.ts'
 import { nodeConfig } from './node-flags.ts'
-import { runNode, tellingErrors } from './node-run.ts'
+import { runNode, withErrorReporting } from './node-run.ts'
 
 interface ServerFlags extends FaultFlags {
   readonly config?: string
@@ -41,15 +41,12 @@ export function serverCommand(): Command {
   const command = new Command('server')
     .description('Run a store, with an embedded PD (placement driver) or as part of an existing cluster.')
     .option('-C, --config <file>', "TiKV's TOML configuration file, - for standard input; `stratakv config` prints one")
-    .option('-s, --data-dir <folder>', 'data directory (default: ./stratakv-data)')
+    .option('-s, --data-dir <dir>', 'data directory (default: ./stratakv-data)')
     .option('--memory', 'keep all data in memory; it is lost on exit')
     .option('-A, --addr <host:port>', 'store listen address (default: 127.0.0.1:20160)')
     .option('--advertise-addr <host:port>', 'store address advertised to clients (default: --addr)')
     .option('--pd-addr <host:port>', 'listen address of the embedded PD (default: 127.0.0.1:2379)')
-    .option(
-      '--advertise-pd-addr <host:port>',
-      'PD address advertised to clients (default: --pd-addr)',
-    )
+    .option('--advertise-pd-addr <host:port>', 'PD address advertised to clients (default: --pd-addr)')
     .option(
       '--pd-endpoints <host:port,...>',
       'join an existing cluster through these PD endpoints (`stratakv pd`, another node, or upstream PD)',
@@ -58,7 +55,10 @@ export function serverCommand(): Command {
       '--join <host:port,...>',
       'embedded PD addresses of all nodes that form the cluster, including this one; pass the same list to every node',
     )
-    .option('--status-addr <host:port>', 'HTTP listen address for /status, /metrics and /config (default: 127.0.0.1:20180)')
+    .option(
+      '--status-addr <host:port>',
+      'HTTP listen address for /status, /metrics and /config (default: 127.0.0.1:20180)',
+    )
     .option('-L, --log-level <level>', 'debug, info, warn, error or fatal (default: info)')
     .option('--log-format <format>', 'text or json (default: text)')
     .option('-f, --log-file <file>', 'write the log to this file (default: standard error)')
@@ -72,7 +72,7 @@ export function serverCommand(): Command {
 }
 
 function runServer(flags: ServerFlags): Promise<void> {
-  return tellingErrors(async () => {
+  return withErrorReporting(async () => {
     const given = Object.entries(keyOfFlag).map(([flag, key]) => [key, flags[flag as keyof typeof keyOfFlag]])
     const engine = flags.memory ? { 'storage.engine': 'memory' } : {}
     const pd = {
@@ -83,6 +83,6 @@ function runServer(flags: ServerFlags): Promise<void> {
     // Nothing can be written back to standard input.
     const configFile = flags.config === '-' ? undefined : flags.config
     const data = flags.memory ? 'in memory' : checked.config['storage.data-dir']
-    await runNode({ checked, configFile, data, faults: faultRun(flags) })
+    await runNode({ checked, configFile, data, faults: parseFaultFlags(flags) })
   })
 }

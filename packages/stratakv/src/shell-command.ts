@@ -1,9 +1,9 @@
 import { Command } from 'commander'
+import { exitOnBrokenPipe } from './broken-pipe.ts'
 import { connectData, type DataFlags, withDataFlags } from './data/data-connection.ts'
-import { tellingErrors } from './node-run.ts'
+import { withErrorReporting } from './node-run.ts'
 import { Shell } from './shell/shell.ts'
 import { historyFile } from './shell/shell-history.ts'
-import { endUnread } from './unread-output.ts'
 
 /** `stratakv shell` runs `get`, `put`, `scan` and `delete` over one connection. */
 export function shellCommand(): Command {
@@ -14,12 +14,13 @@ export function shellCommand(): Command {
 }
 
 function runShell(flags: DataFlags): Promise<void> {
-  return tellingErrors(async () => {
+  return withErrorReporting(async () => {
     const { stdin, stdout, stderr } = process
-    endUnread(stdout)
+    exitOnBrokenPipe(stdout)
     await using client = await connectData(flags)
     const isInteractive = stdin.isTTY && stdout.isTTY
-    if (isInteractive) stdout.write('Type help for a list of commands. Tab completes commands and keys; Ctrl-D exits.\n')
+    if (isInteractive)
+      stdout.write('Type help for a list of commands. Tab completes commands and keys; Ctrl-D exits.\n')
     const shell = new Shell(
       { client, input: stdin, output: stdout, errors: stderr },
       { mode: flags.raw ? 'raw' : 'txn', isInteractive, historyFile: historyFile(process.env) },

@@ -3,7 +3,7 @@ import { StrataError } from '@stratakv/core'
 import { type Config, configToml } from '@stratakv/server'
 
 /** The child process of a store exited before the store was ready. */
-export class StoreProcessError extends StrataError {
+class StoreProcessError extends StrataError {
   readonly code = 'STRATAKV_STORE_PROCESS'
   constructor(dataDir: string, how: string) {
     super(`the store process for ${dataDir} exited with ${how} before it was ready; see its output above`)
@@ -18,12 +18,12 @@ export class StoreProcess {
   readonly #child: ChildProcess
   readonly #exited: Promise<void>
 
-  private constructor(child: ChildProcess, exited: Promise<void>, greeting: string) {
+  private constructor(child: ChildProcess, exited: Promise<void>, banner: string) {
     this.#child = child
     this.#exited = exited
     this.id = child.pid!
-    this.address = /store +(\S+)/.exec(greeting)![1]!
-    this.status = /status +https?:\/\/([^/\s]+)/.exec(greeting)?.[1]
+    this.address = /store +(\S+)/.exec(banner)![1]!
+    this.status = /status +https?:\/\/([^/\s]+)/.exec(banner)?.[1]
   }
 
   /**
@@ -40,10 +40,10 @@ export class StoreProcess {
     child.stdin!.end(configToml(config))
     const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()))
     return new Promise((resolve, reject) => {
-      let greeting = ''
+      let banner = ''
       child.stdout!.setEncoding('utf8').on('data', (text: string) => {
-        greeting += text
-        if (greeting.includes('Ctrl-C stops it.')) resolve(new StoreProcess(child, exited, greeting))
+        banner += text
+        if (banner.includes('Press Ctrl-C to stop.')) resolve(new StoreProcess(child, exited, banner))
       })
       child.once('error', reject)
       // No effect if the store was already ready, because the promise is settled.

@@ -1,14 +1,14 @@
 import { sleep, systemClock } from '@stratakv/core'
 import { PdHttp } from '@stratakv/server'
 import { Command, Option } from 'commander'
-import { endpointsOf, pdDefault, secondsOf } from './backup-flags.ts'
-import { type SecurityFlags, securityOf } from './cluster-connection.ts'
-import { tellingErrors } from './node-run.ts'
-import { type ClusterMeasure, type MeasureDeps, measureCluster } from './top/cluster-measure.ts'
-import { afterKey, firstChoice, keysIn, topHelp } from './top/top-keys.ts'
-import { type TopTable, topTables, topText } from './top/top-text.ts'
+import { defaultPdAddress, parseEndpoints, parseSecondsFlag } from './backup-flags.ts'
+import { exitOnBrokenPipe } from './broken-pipe.ts'
+import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
+import { withErrorReporting } from './node-run.ts'
+import { type ClusterSample, type SampleDeps, sampleCluster } from './top/cluster-sample.ts'
+import { defaultSelection, handleKey, parseKeys, topHelp } from './top/top-keys.ts'
+import { renderTop, type TopTable, topTables } from './top/top-render.ts'
 import { type TopView, topView } from './top/top-view.ts'
-import { endUnread } from './unread-output.ts'
 
 interface TopFlags extends SecurityFlags {
   readonly pd: string
@@ -22,35 +22,35 @@ interface TopFlags extends SecurityFlags {
 export function topCommand(): Command {
   return new Command('top')
     .description('Show live cluster activity: request rates, latency, hot stores and regions, and lock waits.')
-    .option('--pd <host:port,...>', 'address of the placement driver: of StrataKV or PD', pdDefault)
+    .option('--pd <host:port,...>', 'PD endpoints', defaultPdAddress)
     .option('--interval <duration>', 'refresh interval', '2s')
     .addOption(new Option('--table <name>', 'initial table').choices(topTables).default('stores'))
     .option('--once', 'print one interval and exit')
     .option('--json', 'print one JSON object per interval')
-    .option('--ca-path <file>', 'certificates of the authorities that have signed the certificates of the cluster')
-    .option('--cert-path <file>', 'certificate of this client')
-    .option('--key-path <file>', 'private key of this client')
+    .option('--ca-path <file>', 'CA certificate file for TLS')
+    .option('--cert-path <file>', 'client certificate file for mutual TLS')
+    .option('--key-path <file>', 'private key file of the client certificate')
     .addHelpText('after', `\nKeys:\n  ${topHelp}`)
     .action(showTop)
 }
 
 function showTop(flags: TopFlags): Promise<void> {
-  return tellingErrors(async () => {
-    const security = securityOf(flags)
-    const deps = { clock: systemClock(), pd: new PdHttp({ endpoints: endpointsOf(flags.pd), security }), security }
-    const intervalMs = secondsOf('--interval', flags.interval) * 1000
+  return withErrorReporting(async () => {
+    const security = toSecurityOptions(flags)
+    const deps = { clock: systemClock(), pd: new PdHttp({ endpoints: parseEndpoints(flags.pd), security }), security }
+    const intervalMs = parseSecondsFlag('--interval', flags.interval) * 1000
     const { stdin, stdout } = process
     if (!flags.once && !flags.json && stdin.isTTY && stdout.isTTY) return showScreen(deps, flags.table, intervalMs)
-    endUnread(stdout)
+    exitOnBrokenPipe(stdout)
     const size = { width: stdout.columns ?? Number.POSITIVE_INFINITY, height: Number.POSITIVE_INFINITY }
-    let before = await measureCluster(deps)
+    let before = await sampleCluster(deps)
     do {
       await sleep(deps.clock, intervalMs)
-      const after = await measureCluster(deps)
+      const after = await sampleCluster(deps)
       const view = topView(before, after)
       const lines = flags.json
         ? [JSON.stringify(view)]
-        : topTables.flatMap((table) => topText(view, { table, column: 1 }, size).slice(table === 'stores' ? 0 : 1))
+        : topTables.flatMap((table) => renderTop(view, { table, column: 1 }, size).slice(table === 'stores' ? 0 : 1))
       stdout.write(`${lines.join('\n')}\n`)
       before = after
     } while (!flags.once)
@@ -63,23 +63,23 @@ const closeScreen = '\u001b[?25h\u001b[?1049l'
 const clearToEnd = '\u001b[J'
 const clearLine = '\u001b[K'
 
-async function showScreen(deps: MeasureDeps, table: TopTable, intervalMs: number): Promise<void> {
+async function showScreen(deps: SampleDeps, table: TopTable, intervalMs: number): Promise<void> {
   const { stdin, stdout } = process
-  let choice = { ...firstChoice, table }
+  let selection = { ...defaultSelection, table }
   let view: TopView | undefined
   let problem = ''
   const draw = () => {
     const size = { width: stdout.columns, height: stdout.rows - 2 }
-    const lines = view === undefined ? ['collecting metrics...'] : topText(view, choice, size)
+    const lines = view === undefined ? ['collecting metrics...'] : renderTop(view, selection, size)
     const all = [...lines, problem || topHelp].map((line) => `${line.slice(0, size.width)}${clearLine}`)
     stdout.write(`\u001b[H${all.join('\r\n')}${clearToEnd}`)
   }
   const quitting = new Promise<void>((resolve) => {
     stdin.on('data', (typed) => {
-      for (const key of keysIn(String(typed))) {
-        const next = afterKey(choice, key)
+      for (const key of parseKeys(String(typed))) {
+        const next = handleKey(selection, key)
         if (next === 'quit') return resolve()
-        choice = next
+        selection = next
       }
       draw()
     })
@@ -94,10 +94,10 @@ async function showScreen(deps: MeasureDeps, table: TopTable, intervalMs: number
     endPause()
   })
   try {
-    let before: ClusterMeasure | undefined
+    let before: ClusterSample | undefined
     while (!end.signal.aborted) {
       try {
-        const after = await measureCluster(deps, end.signal)
+        const after = await sampleCluster(deps, end.signal)
         if (before !== undefined) view = topView(before, after)
         before = after
         problem = ''

@@ -37,11 +37,11 @@ async function withNode<T>(storage: string, body: (store: RpcClient, pd: RpcClie
 describe('the API version of a store with data', { tags: 'long' }, () => {
   it('cannot be changed, and the data is left intact', async () => {
     await withNode('api-version = 1', async (store, pd) => rawPut(store, await findRoute(pd), 'city', 'Ulm'))
-    const refusals = [
+    const rejections = [
       ['api-version = 2', /unable to switch `storage.api_version` from V1 to V2 .* "?63697479"?/i],
       ['enable-ttl = true', /can't enable ttl on a non-ttl instance/],
     ] as const
-    for (const [storage, reason] of refusals) {
+    for (const [storage, reason] of rejections) {
       const { code, stderr } = await NodeProcess.run({ command, flags: await flagsWith(storage) })
       expect([code, stderr]).toEqual([1, expect.stringMatching(reason)])
     }

@@ -6,7 +6,7 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { RpcClient, tikvMethods } from '../../server/test/support/rpc-client.ts'
 import { bytes, findRoute } from '../../server/test/support/test-node.ts'
-import { timestampOf } from '../src/backup-flags.ts'
+import { parseTimestampFlag } from '../src/backup-flags.ts'
 import { bundleCommand } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
@@ -56,7 +56,7 @@ describe('stratakv backup and restore', { tags: 'long' }, () => {
     const { count, crc64Xor } = JSON.parse(taken.stdout)
     expect(count).toBe(2000)
     const verified = run('backup', 'verify', backup)
-    expect(verified.stdout).toMatch(/^whole: .*, raw, 2000 pairs, \d+ bytes, checksum \d+\n$/)
+    expect(verified.stdout).toMatch(/^verified: .*, raw, 2000 pairs, \d+ bytes, checksum \d+\n$/)
     await using target = await startNode()
     const restored = run('restore', backup, '--pd', target.pd, '--rate-limit', '100MiB')
     expect(restored).toMatchObject({ status: 0, stdout: expect.stringMatching(/^restored: /) })
@@ -88,11 +88,11 @@ describe('stratakv backup and restore', { tags: 'long' }, () => {
     expect(run('backup', 'verify', backup).stderr).toMatch(/^error: no backup found in .*\n$/)
     expect(run('backup', backup, '--raw', '--no-ttl', '--pd', source.pd).status).toBe(0)
     const path = join(backup, 'data-000001.skb')
-    const whole = await readFile(path)
-    whole[100]! ^= 1
-    await writeFile(path, whole)
-    const damaged = run('backup', 'verify', backup)
-    expect(damaged).toMatchObject({
+    const original = await readFile(path)
+    original[100]! ^= 1
+    await writeFile(path, original)
+    const corrupted = run('backup', 'verify', backup)
+    expect(corrupted).toMatchObject({
       status: 1,
       stderr: expect.stringMatching(/data-000001\.skb is corrupted at byte \d+/),
     })
@@ -103,10 +103,10 @@ describe('stratakv backup and restore', { tags: 'long' }, () => {
       ['--gc-ttl', 'soon'],
       ['--pd', ','],
     ] as const) {
-      const refused = run('backup', join(directory, 'other'), '--pd', source.pd, flag, value)
-      expect(refused, flag).toMatchObject({
+      const rejected = run('backup', join(directory, 'other'), '--pd', source.pd, flag, value)
+      expect(rejected, flag).toMatchObject({
         status: 1,
-        stderr: expect.stringMatching(new RegExp(`^error: ${flag} takes `)),
+        stderr: expect.stringMatching(new RegExp(`^error: invalid value ".*" for ${flag}: expected `)),
       })
     }
   })
@@ -114,7 +114,7 @@ describe('stratakv backup and restore', { tags: 'long' }, () => {
 
 describe('--at', () => {
   it('accepts a TSO timestamp or a time', () => {
-    expect(timestampOf('462345678901234567')).toBe(462345678901234567n)
-    expect(timestampOf('2026-11-25T22:28:14Z')).toBe(BigInt(Date.UTC(2026, 10, 25, 22, 28, 14)) << 18n)
+    expect(parseTimestampFlag('462345678901234567')).toBe(462345678901234567n)
+    expect(parseTimestampFlag('2026-11-25T22:28:14Z')).toBe(BigInt(Date.UTC(2026, 10, 25, 22, 28, 14)) << 18n)
   })
 })

@@ -1,7 +1,8 @@
 import { deepStrictEqual } from 'node:assert/strict'
 import { assert, MiB } from '@stratakv/core'
 import type { FuzzTarget } from '@stratakv/testkit'
-import { createTwinChecksum } from '@stratakv/wasm'
+import { createReferenceChecksum } from '@stratakv/wasm'
+import { decodeChecksummedJson, encodeChecksummedJson } from '../src/backup/checksummed-json.ts'
 import {
   type BlockFrame,
   checkFileHeader,
@@ -12,15 +13,14 @@ import {
   encodePairs,
   maxBlockBytes,
 } from '../src/backup/data-file-format.ts'
-import { BackupDamagedError, BackupTooNewError } from '../src/backup/errors.ts'
+import { BackupCorruptedError, BackupTooNewError } from '../src/backup/errors.ts'
 import { decodeManifest, type Manifest } from '../src/backup/manifest.ts'
 import type { Pair } from '../src/backup/pair-sum.ts'
-import { decodeSealed, encodeSealed } from '../src/backup/sealed-json.ts'
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes)
 const bytes = (content: string) => new TextEncoder().encode(content)
-const checksum = createTwinChecksum()
-const damaged = (reason: string) => new BackupDamagedError('data-000001.skb', 0, reason)
+const checksum = createReferenceChecksum()
+const corrupted = (reason: string) => new BackupCorruptedError('data-000001.skb', 0, reason)
 
 const manifestText = JSON.stringify({
   product: 'stratakv-backup',
@@ -48,7 +48,7 @@ const manifestText = JSON.stringify({
 /** Feeds the decoder manifests with invalid fields but a valid checksum. */
 export const backupManifestTarget: FuzzTarget<Manifest> = {
   name: 'stratakv/backup-manifest',
-  refusals: [BackupDamagedError, BackupTooNewError, SyntaxError],
+  expectedErrors: [BackupCorruptedError, BackupTooNewError, SyntaxError],
   maxInputBytes: 4096,
   seeds: () => [
     bytes(manifestText),
@@ -57,7 +57,7 @@ export const backupManifestTarget: FuzzTarget<Manifest> = {
   ],
   decode(input) {
     const fields = JSON.parse(text(input))
-    if (typeof fields !== 'object' || fields === null) throw new BackupDamagedError('backup.json', 0, 'not an object')
+    if (typeof fields !== 'object' || fields === null) throw new BackupCorruptedError('backup.json', 0, 'not an object')
     return decodeManifest('backup.json', fields)
   },
   check({ files, range }) {
@@ -66,17 +66,21 @@ export const backupManifestTarget: FuzzTarget<Manifest> = {
   },
 }
 
-export const backupSealTarget: FuzzTarget<Record<string, unknown>> = {
+export const backupJsonChecksumTarget: FuzzTarget<Record<string, unknown>> = {
   name: 'stratakv/backup-seal',
-  refusals: [BackupDamagedError],
-  seeds: () => [bytes(encodeSealed({ a: 1 })), bytes(encodeSealed({ deep: [{ x: 'y' }] })), bytes('{"sha256":"0"}\n')],
-  decode: (input) => decodeSealed('backup.json', input),
+  expectedErrors: [BackupCorruptedError],
+  seeds: () => [
+    bytes(encodeChecksummedJson({ a: 1 })),
+    bytes(encodeChecksummedJson({ deep: [{ x: 'y' }] })),
+    bytes('{"sha256":"0"}\n'),
+  ],
+  decode: (input) => decodeChecksummedJson('backup.json', input),
   check: (fields) => assert(typeof fields.sha256 === 'string', 'an accepted file has a checksum'),
 }
 
 export const backupBlockHeaderTarget: FuzzTarget<BlockFrame> = {
   name: 'stratakv/backup-block-header',
-  refusals: [BackupDamagedError],
+  expectedErrors: [BackupCorruptedError],
   seeds: () => [encodeEnd(checksum, 3)[0]!],
   decode: (input) => decodeBlockHeader('data-000001.skb', 0, input),
   check: ({ storedBytes, plainBytes }) => assert(Math.max(storedBytes, plainBytes) <= maxBlockBytes, 'within bounds'),
@@ -84,7 +88,7 @@ export const backupBlockHeaderTarget: FuzzTarget<BlockFrame> = {
 
 export const backupFileHeaderTarget: FuzzTarget<void> = {
   name: 'stratakv/backup-file-header',
-  refusals: [BackupDamagedError, BackupTooNewError],
+  expectedErrors: [BackupCorruptedError, BackupTooNewError],
   seeds: () => [encodeFileHeader(checksum, 1)],
   decode: (input) => checkFileHeader(checksum, 'data-000001.skb', input, 1),
 }
@@ -95,7 +99,7 @@ export const backupFileHeaderTarget: FuzzTarget<void> = {
  */
 export const backupPairsTarget: FuzzTarget<Pair[]> = {
   name: 'stratakv/backup-pairs',
-  refusals: [BackupDamagedError],
+  expectedErrors: [BackupCorruptedError],
   seeds: (random) => {
     const some = (length: number) => Uint8Array.from({ length }, () => random.uint32() & 0xff)
     const pairs = [
@@ -112,11 +116,11 @@ export const backupPairsTarget: FuzzTarget<Pair[]> = {
   },
   decode(input) {
     const [first = 0] = input
-    return decodePairs(input.subarray(1), first & 0x7f, damaged, { canExpire: first >= 0x80 })
+    return decodePairs(input.subarray(1), first & 0x7f, corrupted, { canExpire: first >= 0x80 })
   },
   check(pairs) {
     assert(pairs.length < MiB(1), 'no more pairs than bytes')
     const form = { canExpire: true }
-    deepStrictEqual(decodePairs(encodePairs(pairs, form), pairs.length, damaged, form), pairs)
+    deepStrictEqual(decodePairs(encodePairs(pairs, form), pairs.length, corrupted, form), pairs)
   },
 }

@@ -28,8 +28,8 @@ it('the change feed continues after a client crashes between prewrite and commit
     using crashing = new RpcClient(node.store)
     const mutations = [kvrpcpb.Mutation.create({ op: kvrpcpb.Op.Put, key: bytes('lost'), value: bytes('v') })]
     const fields = { mutations, primaryLock: bytes('lost'), startVersion, lockTtl: 3000 }
-    const answer = await crashing.call(tikvMethods.kvPrewrite, kvrpcpb.PrewriteRequest.create({ context, ...fields }))
-    expect([answer.regionError, answer.errors]).toEqual([undefined, []])
+    const response = await crashing.call(tikvMethods.kvPrewrite, kvrpcpb.PrewriteRequest.create({ context, ...fields }))
+    expect([response.regionError, response.errors]).toEqual([undefined, []])
   }
   await client.txn((txn) => txn.put('kept', 'v'))
   // The lock holds this change back, because its transaction could still commit before it.

@@ -2,7 +2,7 @@ import { systemClock, systemRandom } from '@stratakv/core'
 import { StorageNode } from '@stratakv/server'
 import { expect, it } from 'vitest'
 import { certificateDirectory, createAuthority } from '../../grpc/test/certificates.ts'
-import { connectCluster, securityOf } from '../src/cluster-connection.ts'
+import { connectCluster, toSecurityOptions } from '../src/cluster-connection.ts'
 
 it('connects to a cluster with mutual TLS using the certificate flags', async () => {
   const directory = await certificateDirectory()
@@ -26,10 +26,10 @@ it('connects to a cluster with mutual TLS using the certificate flags', async ()
   })
   const { pd } = await node.serve()
   const deps = { clock: systemClock(), random: systemRandom() }
-  const security = securityOf({ caPath, ...(await files('operator')) })
+  const security = toSecurityOptions({ caPath, ...(await files('operator')) })
   await using connection = await connectCluster(deps, [pd], security)
   expect(connection.cluster.clusterId).toBe(node.clusterId)
   await connection.cluster.write('raw', [{ key: Uint8Array.of(1), value: Uint8Array.of(2) }])
-  expect(securityOf({})).toBeUndefined()
+  expect(toSecurityOptions({})).toBeUndefined()
   await directory.remove()
 })

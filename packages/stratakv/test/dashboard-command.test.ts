@@ -12,7 +12,7 @@ it('`stratakv dashboard token` prints and rotates the access token', async () =>
   })
   const run = async (...words: string[]) =>
     (await promisify(execFile)(process.execPath, [command, ...words, '--pd', node.pd])).stdout.trim()
-  const shown = new URL(/dashboard +(\S+)/.exec(node.greeting)![1]!)
+  const shown = new URL(/dashboard +(\S+)/.exec(node.banner)![1]!)
   const token = await run('dashboard', 'token')
   expect(token).toMatch(/^[0-9a-f]{32}$/)
   expect(shown.searchParams.get('token')).toBe(token)

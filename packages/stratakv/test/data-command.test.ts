@@ -44,14 +44,14 @@ it('`put`, `get`, `scan` and `delete` work with transactional and with raw keys,
 
 it('reports conflicting flags and writes nothing', async () => {
   for (const [args, reason] of [
-    [['put', 'refused/a', 'b', '--ttl', '1h'], 'only supported for raw keys'],
+    [['put', 'rejected/a', 'b', '--ttl', '1h'], 'only supported for raw keys'],
     [['scan', 'a', '--start', 'b'], 'a prefix cannot be combined'],
     [['scan', '--raw', '--at', '2027-01-01T00:00:00Z'], 'only supported for transactional keys'],
-    [['put', 'refused/a', '\\q'], 'is no escape'],
+    [['put', 'rejected/a', '\\q'], 'invalid escape sequence'],
   ] as const) {
     expect(await run(args)).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining(reason) })
   }
-  expect((await run(['scan', 'refused/'])).stdout).toBe('')
+  expect((await run(['scan', 'rejected/'])).stdout).toBe('')
 })
 
 it('`stratakv shell` runs the lines of a file, continues after an error, and then exits with 1', async () => {

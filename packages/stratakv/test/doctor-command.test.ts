@@ -39,21 +39,21 @@ describe('stratakv doctor', { tags: 'long' }, () => {
 
   it('exits with 1 and advice for findings; --json reports the same; --repair fixes them', async () => {
     const marker = join(dataDir, 'STRATAKV')
-    const whole = await readFile(marker)
-    await writeFile(marker, whole.subarray(0, 40))
+    const original = await readFile(marker)
+    await writeFile(marker, original.subarray(0, 40))
     const { status, stdout } = doctor()
     expect(status).toBe(1)
-    expect(stdout).toMatch(/error: MARKER_DAMAGED .*STRATAKV\n {2}.*\n {2}advice: .*--repair/)
+    expect(stdout).toMatch(/error: MARKER_CORRUPTED .*STRATAKV\n {2}.*\n {2}advice: .*--repair/)
     expect(stdout).toMatch(/\n1 errors, 0 warnings\n$/)
     const json = doctor('--json')
     expect(json.status).toBe(1)
     expect(JSON.parse(json.stdout)).toMatchObject({
       directory: dataDir,
-      findings: [{ code: 'MARKER_DAMAGED', severity: 'error', repair: 'rewrite-marker' }],
+      findings: [{ code: 'MARKER_CORRUPTED', severity: 'error', repair: 'rewrite-marker' }],
       facts: { clusterIds: { kv: expect.stringMatching(/^\d+$/) } },
     })
-    const mended = doctor('--repair')
-    expect([mended.status, mended.stdout]).toEqual([0, expect.stringMatching(/repaired: .*healthy\n$/s)])
+    const repaired = doctor('--repair')
+    expect([repaired.status, repaired.stdout]).toEqual([0, expect.stringMatching(/repaired: .*healthy\n$/s)])
     expect(doctor().status).toBe(0)
   })
 

@@ -46,19 +46,19 @@ describe('a region without one store', () => {
 
 describe('a drain', () => {
   let sample: SampleDriver
-  let told: string[]
+  let progress: string[]
   let drainer: StoreDrainer
-  const whole = region(2, wholeRange, { stores: [1, 2, 3], confVer: 3 })
-  const tell = (leaderAt: number, fields: Partial<RegionHeartbeat> = {}) =>
-    sample.pd.regionHeartbeat(report(whole, { leader: whole.peers[leaderAt]!, ...fields }))
+  const fullRegion = region(2, wholeRange, { stores: [1, 2, 3], confVer: 3 })
+  const heartbeat = (leaderAt: number, fields: Partial<RegionHeartbeat> = {}) =>
+    sample.pd.regionHeartbeat(report(fullRegion, { leader: fullRegion.peers[leaderAt]!, ...fields }))
 
   beforeEach(async () => {
     sample = await sampleDriver()
-    told = []
+    progress = []
     drainer = new StoreDrainer({
       pd: inProcessPd(sample.pd),
       clock: sample.clock,
-      onProgress: (text) => told.push(text),
+      onProgress: (text) => progress.push(text),
     })
     await sample.pd.bootstrap(storeMeta(1), region(2, wholeRange))
     await sample.pd.storeHeartbeat(stats(1))
@@ -90,7 +90,7 @@ describe('a drain', () => {
 
   it('completes when the last leader has moved and the other peers have caught up', async () => {
     await threeStores()
-    await tell(0)
+    await heartbeat(0)
     const target = await drainer.find('1')
     expect(await drainer.begin(target, 60)).toBe('drained')
     let isDone = false
@@ -98,20 +98,20 @@ describe('a drain', () => {
       isDone = true
     })
     await sample.clock.advance(2000)
-    expect(told.at(-1)).toBe('store 1 cannot be stopped yet: 1 leader left')
-    await tell(1, { pendingPeers: [whole.peers[2]!] })
+    expect(progress.at(-1)).toBe('store 1 cannot be stopped yet: 1 leader left')
+    await heartbeat(1, { pendingPeers: [fullRegion.peers[2]!] })
     await sample.clock.advance(2000)
-    expect(told.at(-1)).toBe(
+    expect(progress.at(-1)).toBe(
       'store 1 cannot be stopped yet: 1 region would lose quorum without the store, including region 2',
     )
     expect(isDone).toBe(false)
-    await tell(1)
+    await heartbeat(1)
     await sample.clock.settle(done, 2000)
   })
 
   it('reports the blocker when it times out', async () => {
     await threeStores()
-    await tell(0)
+    await heartbeat(0)
     const target = await drainer.find('1')
     await drainer.begin(target, 60)
     await expect(sample.clock.settle(drainer.awaitStoppable(target, 5000), 10_000)).rejects.toThrow(
@@ -123,17 +123,17 @@ describe('a drain', () => {
 
   it('ends when the store has restarted and caught up, even if the store does not end it itself', async () => {
     await threeStores()
-    await tell(1)
+    await heartbeat(1)
     const target = await drainer.find('1')
     await drainer.begin(target, 60)
-    const back = drainer.awaitBack(target, 60_000)
+    const back = drainer.awaitRecovered(target, 60_000)
     await sample.clock.advance(2000)
-    expect(told.at(-1)).toBe('store 1 is not back yet: it has not restarted yet')
+    expect(progress.at(-1)).toBe('store 1 is not back yet: it has not restarted yet')
     await sample.pd.putStore(storeMeta(1, { startTimestamp: 60 }))
-    await tell(1, { pendingPeers: [whole.peers[0]!] })
+    await heartbeat(1, { pendingPeers: [fullRegion.peers[0]!] })
     await sample.clock.advance(2000)
-    expect(told.at(-1)).toBe('store 1 is not back yet: 1 replica still catching up')
-    await tell(1)
+    expect(progress.at(-1)).toBe('store 1 is not back yet: 1 replica still catching up')
+    await heartbeat(1)
     await sample.clock.settle(back, 2000)
     expect(await drainer.end(target)).toBe(false)
   })
@@ -141,7 +141,7 @@ describe('a drain', () => {
   it('leaves a manually added eviction in place', async () => {
     await threeStores()
     await inProcessPd(sample.pd).change('POST', '/schedulers', { name: 'evict-leader-scheduler', store_id: 1 })
-    expect(await drainer.begin(await drainer.find('1'), 60)).toBe('by-others')
+    expect(await drainer.begin(await drainer.find('1'), 60)).toBe('already-evicted')
   })
 })
 

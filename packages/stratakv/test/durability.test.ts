@@ -15,9 +15,13 @@ import { readWireTrace, type SentData, wireTraceOptions } from './support/wire-t
 // of system calls instead: when a response is sent, the logs must have no unsynced bytes.
 
 const strace = spawnSync('strace', ['-f', '-o', '/dev/null', 'true'])
-const whyNot =
-  strace.error !== undefined ? 'strace is not installed' : strace.status !== 0 ? 'strace is not permitted here' : undefined
-const skipped = whyNot === undefined ? '' : ` (skipped: ${whyNot})`
+const skipReason =
+  strace.error !== undefined
+    ? 'strace is not installed'
+    : strace.status !== 0
+      ? 'strace is not permitted here'
+      : undefined
+const skipped = skipReason === undefined ? '' : ` (skipped: ${skipReason})`
 
 /** Runs a node under strace while `talk` sends it requests. Resolves to the data that the node sent on each port, in order. */
 async function traced(
@@ -54,9 +58,9 @@ async function traced(
 const raftLog = /^raft-engine\/\d+\.raftlog$/
 
 describe("durability, verified from the server's system calls", () => {
-  it.skipIf(whyNot)(`syncs the log before the acknowledgement is sent${skipped}`, async () => {
+  it.skipIf(skipReason)(`syncs the log before the acknowledgement is sent${skipped}`, async () => {
     const says: string[] = []
-    const { store: answers } = await traced(async ({ store, context, clusterId }) => {
+    const { store: responses } = await traced(async ({ store, context, clusterId }) => {
       const route = { context, clusterId, storeId: context.peer!.storeId }
       const say = async (what: string, call: Promise<unknown>) => {
         says.push(what)
@@ -107,7 +111,7 @@ describe("durability, verified from the server's system calls", () => {
       )
     })
     // PD's logs may be written concurrently; a store's response makes no guarantee about them.
-    const seen = answers.map(({ writtenLogs, unsyncedLogs }, index) => {
+    const seen = responses.map(({ writtenLogs, unsyncedLogs }, index) => {
       const [kind] = says[index]!.split(':')
       const wrote = index === 0 || writtenLogs.some((log) => raftLog.test(log))
       return {
@@ -119,13 +123,13 @@ describe("durability, verified from the server's system calls", () => {
     expect(seen).toEqual(says.map((what) => ({ what, asItSays: true, unsynced: [] })))
   })
 
-  it.skipIf(whyNot)(
+  it.skipIf(skipReason)(
     `returns only IDs, safe points and timestamps that PD has synced${skipped}`,
     { tags: 'long' },
     async () => {
       const idCount = 1100
       const tsoWindowMs = 3000
-      const { pd: answers } = await traced(async ({ pd, clusterId }) => {
+      const { pd: responses } = await traced(async ({ pd, clusterId }) => {
         const header = pdpb.RequestHeader.create({ clusterId })
         // Cross several allocation windows: IDs are reserved in thousands, and timestamps three seconds at a time.
         // Exhausting a millisecond advances the physical time.
@@ -137,7 +141,7 @@ describe("durability, verified from the server's system calls", () => {
         const round = Array<Uint8Array>(20).fill(request)
         let first: number | undefined
         for (let last = 0; last - (first ?? last) < tsoWindowMs || last === 0; ) {
-          const { answers: timestamps } = await pd.converse(pdMethods.tso, round)
+          const { responses: timestamps } = await pd.exchange(pdMethods.tso, round)
           last = Number(timestamps.at(-1)!.timestamp!.physical)
           first ??= last
         }
@@ -146,7 +150,7 @@ describe("durability, verified from the server's system calls", () => {
       let safePointCount = 0
       let windowCount = 0
       let lastWindow = 0
-      for (const { payload, syncedBytes } of answers.slice(3)) {
+      for (const { payload, syncedBytes } of responses.slice(3)) {
         const synced = Buffer.from(syncedBytes.get('pd/metadata.log') ?? []).toString('latin1')
         const windowOf = (key: string) =>
           Math.max(0, ...[...synced.matchAll(new RegExp(`${key}\\D{1,8}(\\d+)`, 'g'))].map(([, end]) => Number(end)))

@@ -1,14 +1,14 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
-import { keyspacesText } from '../src/keyspace-command.ts'
+import { formatKeyspaces } from '../src/keyspace-command.ts'
 import { bundleCommand } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
 it('shows keyspaces with their config', () => {
   const created = { created_at: 1_800_000_000 }
   expect(
-    keyspacesText([
+    formatKeyspaces([
       { id: 0, name: 'DEFAULT', state: 'ENABLED', ...created },
       { id: 12, name: 'orders', state: 'DISABLED', ...created, config: { owner: 'ann', team: 'shop' } },
     ]),

@@ -6,7 +6,7 @@ import type { LockReport } from '@stratakv/server'
 import { expect, it } from 'vitest'
 import { RpcClient, tikvMethods } from '../../server/test/support/rpc-client.ts'
 import { bytes, findRoute } from '../../server/test/support/test-node.ts'
-import { locksText } from '../src/locks-text.ts'
+import { formatLocks } from '../src/locks-format.ts'
 import { bundleCommand } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
@@ -32,7 +32,7 @@ it('shows the holder and waiters of each lock, and deadlock victims', () => {
   const locks = {
     locks: [lock('account 7', old, 2500), lock('account 9', old, 2500, { ttl_ms: 2000, place: 'disk' as const })],
     lock_count: 12,
-    is_whole: true,
+    is_complete: true,
     waits: [
       { start_ts: young, waits_for_ts: old, key: 'account 7', waited_ms: 310 },
       { start_ts: at(90), waits_for_ts: old, key: 'account 7', waited_ms: 20 },
@@ -41,31 +41,31 @@ it('shows the holder and waiters of each lock, and deadlock victims', () => {
     deadlocks: [{ time: '2027-01-15T08:00:00.000Z', chain }],
   }
   expect(
-    locksText(
+    formatLocks(
       [
         { storeId: 1, locks },
         { storeId: 4, locks: new Error('connect ECONNREFUSED') },
       ],
       now,
     ),
-  ).toBe(`store 4 does not show its locks: connect ECONNREFUSED
-KEY        LOCKED BY                                     WAITING
-account 7  ${old}, begun 2.5 s ago           ${young} for 0.3 s
-                                                         ${at(90)} for 0.0 s
-account 9  ${old}, begun 2.5 s ago, expired
-on disk    ${young}, begun 0.4 s ago           ${at(50)} for 0.0 s
-store 1 shows its 2 oldest locks of 12
+  ).toBe(`cannot fetch locks from store 4: connect ECONNREFUSED
+KEY        LOCKED BY                                       WAITING
+account 7  ${old}, started 2.5 s ago           ${young} for 0.3 s
+                                                           ${at(90)} for 0.0 s
+account 9  ${old}, started 2.5 s ago, expired
+on disk    ${young}, started 0.4 s ago           ${at(50)} for 0.0 s
+store 1: showing the 2 oldest of 12 locks
 
 deadlock at 2027-01-15T08:00:00.000Z
   ${old} waited for ${young} on b
   ${young} waited for ${old} on account 7
-  ${young} was told to give up
+  ${young} was aborted
 `)
 })
 
 it('reports when there are no locks', () => {
-  const locks = { locks: [], lock_count: 0, is_whole: true, waits: [], deadlocks: [] }
-  expect(locksText([{ storeId: 1, locks }], now)).toBe('No locks and no lock waits.\n')
+  const locks = { locks: [], lock_count: 0, is_complete: true, waits: [], deadlocks: [] }
+  expect(formatLocks([{ storeId: 1, locks }], now)).toBe('No locks and no lock waits.\n')
 })
 
 it('`stratakv locks` queries all stores of a running cluster', async () => {
@@ -88,7 +88,7 @@ it('`stratakv locks` queries all stores of a running cluster', async () => {
   await store.call(tikvMethods.kvPessimisticLock, request)
   const run = (...flags: string[]) =>
     promisify(execFile)(process.execPath, [command, 'locks', '--pd', node.pd, ...flags])
-  expect((await run()).stdout).toMatch(/^KEY +LOCKED BY +WAITING\naccount 7 +\d+, begun/)
+  expect((await run()).stdout).toMatch(/^KEY +LOCKED BY +WAITING\naccount 7 +\d+, started/)
   expect(JSON.parse((await run('--json')).stdout)).toMatchObject({
     store_id: expect.any(Number),
     locks: [{ key: 'account 7' }],

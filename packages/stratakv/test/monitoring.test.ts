@@ -10,7 +10,7 @@ import { bytes, findRoute } from '../../server/test/support/test-node.ts'
 import { readMetrics, type Sample } from '../src/top/metrics-text.ts'
 import { bundleCommand } from './support/command-bundle.ts'
 import { NodeProcess } from './support/node-process.ts'
-import { unansweredParts } from './support/promql-selectors.ts'
+import { unmatchedParts } from './support/promql-selectors.ts'
 
 interface Rule {
   readonly record?: string
@@ -72,19 +72,17 @@ describe('a running cluster', () => {
 
   it('has every metric, label and value that the dashboard and the alerts query', async () => {
     const queries = [...panelQueries, ...rules.map(({ expr }) => expr)]
-    const unanswered = async () => {
+    const unmatched = async () => {
       await work(nodes[0]!.pd, nodes[0]!.store)
       const samples = recorded(await samplesOf(nodes))
-      return queries.flatMap((query) => unansweredParts(query, samples))
+      return queries.flatMap((query) => unmatchedParts(query, samples))
     }
     // Some metrics only appear after the next heartbeat or V8 garbage collection.
-    await expect.poll(unanswered).toEqual([])
-    expect(unansweredParts('sum by (colour) (pd_cluster_status{type="no_such_type"})', await samplesOf(nodes))).toEqual(
-      [
-        'no pd_cluster_status{type="no_such_type"}',
-        'no label colour in sum by (colour) (pd_cluster_status{type="no_such_type"})',
-      ],
-    )
+    await expect.poll(unmatched).toEqual([])
+    expect(unmatchedParts('sum by (color) (pd_cluster_status{type="no_such_type"})', await samplesOf(nodes))).toEqual([
+      'no pd_cluster_status{type="no_such_type"}',
+      'no label color in sum by (color) (pd_cluster_status{type="no_such_type"})',
+    ])
   })
 })
 

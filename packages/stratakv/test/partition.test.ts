@@ -10,11 +10,11 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { describe, expect, it } from 'vitest'
 import { RpcClient, tikvMethods } from '../../server/test/support/rpc-client.ts'
 import { bundleCommand } from './support/command-bundle.ts'
-import { CutNetwork, whyNoNetwork } from './support/cut-network.ts'
 import { NodeProcess } from './support/node-process.ts'
+import { networkNamespaceSkipReason, PartitionedNetwork } from './support/partitioned-network.ts'
 
-const whyNot = whyNoNetwork()
-const skipped = whyNot === undefined ? '' : ` (skipped: ${whyNot})`
+const skipReason = networkNamespaceSkipReason()
+const skipped = skipReason === undefined ? '' : ` (skipped: ${skipReason})`
 const storeCount = 3
 const config = `[raftstore]
 raft-base-tick-interval = "100ms"
@@ -26,10 +26,10 @@ const text = (value: Uint8Array | undefined) => new TextDecoder().decode(value)
 const clock = systemClock()
 
 describe('a leader isolated by a partition', () => {
-  it.skipIf(whyNot)(`serves no stale reads and rejoins cleanly${skipped}`, { tags: 'long' }, async () => {
+  it.skipIf(skipReason)(`serves no stale reads and rejoins cleanly${skipped}`, { tags: 'long' }, async () => {
     const directory = await mkdtemp(join(tmpdir(), 'stratakv-partition-'))
     const command = await bundleCommand()
-    using network = new CutNetwork(storeCount, 77)
+    using network = new PartitionedNetwork(storeCount, 77)
     const configPath = join(directory, 'stores.toml')
     await writeFile(configPath, config)
     const pdAddress = `${network.address}:2379`
@@ -56,7 +56,7 @@ describe('a leader isolated by a partition', () => {
   })
 })
 
-async function served(pdAddress: string, network: CutNetwork): Promise<void> {
+async function served(pdAddress: string, network: PartitionedNetwork): Promise<void> {
   const deps = { clock, random: systemRandom() }
   const rpc = grpcRpc(deps)
   const placementDriver = new PdClient({ rpc, ...deps }, { endpoints: [pdAddress] })
@@ -64,11 +64,11 @@ async function served(pdAddress: string, network: CutNetwork): Promise<void> {
   const [before, after] = [connect(), connect()]
   const routeOf = async () => (await placementDriver.regionByKey(bytes('k')))!
   try {
-    const isWhole = async () => {
+    const isReplicated = async () => {
       const { peers } = (await routeOf()).region
       return peers.filter(({ role }) => role === 'voter').length === storeCount
     }
-    while (!(await isWhole())) await sleep(clock, 50)
+    while (!(await isReplicated())) await sleep(clock, 50)
     await before.raw.put('k', 'old')
     const { region, leader } = await routeOf()
     const { address } = (await placementDriver.store(leader!.storeId))!
@@ -78,17 +78,17 @@ async function served(pdAddress: string, network: CutNetwork): Promise<void> {
       regionEpoch: regionToMessage(region).regionEpoch,
       peer: peerToMessage(leader!),
     })
-    using alone = new RpcClient(`${network.backDoor(host)}:20160`)
+    using alone = new RpcClient(`${network.managementAddress(host)}:20160`)
     const read = () => alone.call(tikvMethods.rawGet, kvrpcpb.RawGetRequest.create({ context, key: bytes('k') }))
     expect(text((await read()).value)).toBe('old')
 
-    network.cut(host)
+    network.isolate(host)
     // Query it continuously, from before the others notice the partition until long after.
     let isNewAcknowledged = false
-    let isOver = false
+    let isDone = false
     const stale: string[] = []
-    const asking = (async () => {
-      while (!isOver) {
+    const polling = (async () => {
+      while (!isDone) {
         const mustBeNew = isNewAcknowledged
         const { value, regionError } = await read()
         if (mustBeNew && regionError === undefined && text(value) !== 'new') stale.push(text(value))
@@ -113,8 +113,8 @@ async function served(pdAddress: string, network: CutNetwork): Promise<void> {
       if (regionError?.notLeader?.leader !== undefined || text(value) === 'new') break
       await sleep(clock, 50)
     }
-    isOver = true
-    await asking
+    isDone = true
+    await polling
     expect(stale).toEqual([])
     expect(await after.raw.get('lost')).toBeUndefined()
   } finally {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { region, report, sampleDriver, stats, storeMeta, wholeRange } from '../../pd-scheduler/test/sample-driver.ts'
 import { secondsLeft } from '../../server/src/pd-http/cluster-status.ts'
 import { inProcessPd } from '../../server/test/support/in-process-pd.ts'
-import { statusText } from '../src/status-text.ts'
+import { formatStatus } from '../src/status-format.ts'
 
 const status: ClusterStatus = {
   placement_driver: { leader: 'pd-2', member_count: 3 },
@@ -40,29 +40,29 @@ const status: ClusterStatus = {
     {
       name: 'balance-leader-scheduler',
       status: 'pending',
-      summary: 'leader-schedule-limit 4 is reached; 312 moves wait',
+      summary: 'leader-schedule-limit 4 reached; 312 moves pending',
       waiting_moves: 312,
       seconds_left: 95,
     },
     { name: 'label-scheduler', summary: '', waiting_moves: 0 },
   ],
-  moves: [{ reason: 'balance-leader', count: 4 }],
+  operators: [{ reason: 'balance-leader', count: 4 }],
 }
 
 it('shows a cluster on one screen', () => {
-  expect(statusText(status)).toBe(`placement driver   pd-2 leads, 3 members
+  expect(formatStatus(status)).toBe(`PD                 leader pd-2, 3 members
 
-STORE  ADDRESS    STATE         LEADERS  REGIONS     FREE      OF  UP FOR  LABELS
-1      db1:20160  Up, drained       312     3000  75.6GiB  252GiB  3h2m1s  zone=a host=b1
-14     db2:20160  Disconnected     2688     3000   1.2TiB    2TiB  58s
+STORE  ADDRESS    STATE         LEADERS  REGIONS  AVAILABLE  CAPACITY  UPTIME  LABELS
+1      db1:20160  Up, drained       312     3000    75.6GiB    252GiB  3h2m1s  zone=a host=b1
+14     db2:20160  Disconnected     2688     3000     1.2TiB      2TiB  58s
 
-regions            3000: 12 have a replica that lacks data, 3 have a replica that is silent
+regions            3000: 12 with pending peers, 3 with down peers
 
-SCHEDULER       STATE    MOVES LEFT  ENDS IN  WHY
-balance-leader  pending         312       2m  leader-schedule-limit 4 is reached; 312 moves wait
-label           -                 -        -
+SCHEDULER       STATE    PENDING  ENDS IN  DETAILS
+balance-leader  pending      312       2m  leader-schedule-limit 4 reached; 312 moves pending
+label           -              -        -
 
-moves under way    4 balance-leader
+running operators  4 balance-leader
 `)
 })
 
@@ -92,7 +92,7 @@ describe('the cluster status', () => {
         { id: 2, state: 'Up', leader_count: 2, region_count: 4, labels: {} },
       ],
       regions: { count: 4, missing_peer_count: 0 },
-      moves: [{ reason: 'evict-leader', count: 2 }],
+      operators: [{ reason: 'evict-leader', count: 2 }],
     })
     const evicting = found.schedulers.find(({ name }) => name === 'evict-leader-scheduler')!
     expect(evicting.summary).not.toBe('')

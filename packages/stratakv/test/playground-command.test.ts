@@ -28,7 +28,7 @@ const options = (flags: readonly string[]) => ({
   flags: ['--base-port', '0', ...flags],
 })
 const start = (...flags: string[]) => NodeProcess.start(options(flags))
-async function refusal(...flags: string[]): Promise<string> {
+async function rejection(...flags: string[]): Promise<string> {
   const { code, stdout, stderr } = await NodeProcess.run(options(flags))
   expect([code, stdout], stderr).toEqual([1, ''])
   expect(stderr).toMatch(/^error: .*\n$/)
@@ -41,7 +41,7 @@ async function putAndGet(node: NodeProcess, value: string): Promise<void> {
   await rawPut(store, route, 'k', value)
   expect(await rawGet(store, route, 'k')).toBe(value)
 }
-const dataOf = (node: NodeProcess) => /data +(\S+?),? /.exec(node.greeting)![1]!
+const dataOf = (node: NodeProcess) => /data +(\S+?),? /.exec(node.banner)![1]!
 
 describe('a playground', () => {
   it('uses a temporary directory and removes it on exit', async () => {
@@ -77,11 +77,15 @@ describe('a playground', () => {
   })
 
   it('rejects invalid flag values and names the flag', { tags: 'long' }, async () => {
-    expect(await refusal('--stores', 'many')).toContain('for --stores: expected an integer from 1')
-    expect(await refusal('--base-port', '70000')).toContain('for --base-port: expected an integer from 0 to 65533')
-    expect(await refusal('--stores', '3', '--base-port', '65530')).toContain('from 0 to 65529')
-    expect(await refusal('--memory', '--dir', directory)).toContain('for --dir: expected no directory when --memory is set')
-    expect(await refusal('--memory', '--faults', '--fault-seed', '-1')).toContain('for --fault-seed: expected an integer')
+    expect(await rejection('--stores', 'many')).toContain('for --stores: expected an integer from 1')
+    expect(await rejection('--base-port', '70000')).toContain('for --base-port: expected an integer from 0 to 65533')
+    expect(await rejection('--stores', '3', '--base-port', '65530')).toContain('from 0 to 65529')
+    expect(await rejection('--memory', '--dir', directory)).toContain(
+      'for --dir: expected no directory when --memory is set',
+    )
+    expect(await rejection('--memory', '--faults', '--fault-seed', '-1')).toContain(
+      'for --fault-seed: expected an integer',
+    )
   })
 })
 
@@ -108,7 +112,7 @@ describe('a playground of three stores', () => {
     const data = join(directory, 'data')
     {
       await using node = await start('--stores', '3', '--dir', data)
-      expect(node.greeting).toMatch(/3 stores(.*\n {2}store \d+ ){3}/s)
+      expect(node.banner).toMatch(/3 stores(.*\n {2}store \d+ ){3}/s)
       await using client = await connect(node.pd)
       await client.raw.put('k', 'v')
       expect(await node.stop('SIGINT')).toMatchObject({ code: 0 })
@@ -123,7 +127,7 @@ describe('a playground of three stores', () => {
     await using node = await start('--stores', '3', '--processes')
     await using client = await connect(node.pd)
     await client.raw.put('k', 'v')
-    const processes = [...node.greeting.matchAll(/process (\d+)/g)].map(([, id]) => Number(id))
+    const processes = [...node.banner.matchAll(/process (\d+)/g)].map(([, id]) => Number(id))
     expect(processes).toHaveLength(3)
     // If the killed store was the leader, the client retries through the election.
     process.kill(processes[0]!, 'SIGKILL')
@@ -137,7 +141,7 @@ describe('a playground of three stores', () => {
 describe('a playground with fault injection', () => {
   it('prints its seed and faults URL, and accepts rules by flag and over HTTP', async () => {
     await using node = await start('--memory', '--fault', 'RawPut: NotLeader times 1', '--fault-seed', '42')
-    const url = /faults +(http:\S+), seed 42/.exec(node.greeting)![1]!
+    const url = /faults +(http:\S+), seed 42/.exec(node.banner)![1]!
     expect(await (await fetch(url)).json()).toMatchObject({ seed: 42, rules: [{ text: 'RawPut: NotLeader times 1' }] })
     await expect(putAndGet(node, 'v')).rejects.toThrow(/not leader/)
     await putAndGet(node, 'v')
@@ -149,7 +153,7 @@ describe('a playground with fault injection', () => {
 
   it('can have several stores, each with the same rules', { tags: 'long' }, async () => {
     await using node = await start('--stores', '2', '--processes', '--fault', 'KvScan: burn 5ms', '--fault-seed', '42')
-    const urls = [...node.greeting.matchAll(/http:\S+(?=\/metrics)/g)].map(([url]) => `${url}/faults`)
+    const urls = [...node.banner.matchAll(/http:\S+(?=\/metrics)/g)].map(([url]) => `${url}/faults`)
     expect(urls).toHaveLength(2)
     for (const url of urls) {
       expect(await (await fetch(url)).json()).toMatchObject({ seed: 42, rules: [{ text: 'KvScan: burn 5ms' }] })
@@ -158,12 +162,14 @@ describe('a playground with fault injection', () => {
 
   it('is disabled by default', async () => {
     await using node = await start('--memory')
-    expect(node.greeting).not.toContain('faults')
+    expect(node.banner).not.toContain('faults')
     expect((await fetch(new URL('/faults', node.metricsUrl))).status).toBe(404)
   })
 
   it('rejects an invalid rule at startup, and rejects exposure to other machines', { tags: 'long' }, async () => {
-    expect(await refusal('--memory', '--fault', 'RawPut: NotLeader 200%')).toContain('fault rule: probability takes')
+    expect(await rejection('--memory', '--fault', 'RawPut: NotLeader 200%')).toContain(
+      'invalid fault rule: probability is',
+    )
     const file = join(directory, 'node.toml')
     await writeFile(file, '[server]\nstatus-addr = "0.0.0.0:0"\n[embedded-pd]\naddr = "127.0.0.1:0"\n')
     const exposed = ['--memory', '--config', file, '--faults']

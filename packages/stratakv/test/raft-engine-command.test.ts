@@ -13,7 +13,7 @@ import { bundleCommand } from './support/command-bundle.ts'
 let command: string
 let directory: string
 /** Directory of an intact log: entries 1 to 30 of three regions, in several files. */
-let whole: string
+let intact: string
 
 const openLog = (directory: string, options = {}) =>
   openRaftEngine(
@@ -24,8 +24,8 @@ const openLog = (directory: string, options = {}) =>
 beforeAll(async () => {
   command = await bundleCommand()
   directory = await mkdtemp(join(tmpdir(), 'stratakv-raft-engine-'))
-  whole = join(directory, 'whole')
-  const engine = await openLog(whole)
+  intact = join(directory, 'intact')
+  const engine = await openLog(intact)
   for (let index = 1; index <= 30; index++) {
     await engine.write(
       [1, 2, 3].flatMap((regionId) => [
@@ -56,7 +56,7 @@ function run(...flags: string[]) {
 
 async function copyOf(name: string): Promise<string> {
   const path = join(directory, name)
-  await cp(whole, path, { recursive: true })
+  await cp(intact, path, { recursive: true })
   return path
 }
 
@@ -82,16 +82,16 @@ async function contentsOf(path: string): Promise<Record<string, string>> {
 
 describe('stratakv raft-engine dump', () => {
   it('prints one line per item, or JSON', () => {
-    const { status, stdout, stderr } = run('dump', whole, '--regions', '3')
+    const { status, stdout, stderr } = run('dump', intact, '--regions', '3')
     expect([status, stderr]).toEqual([0, ''])
     const lines = stdout.trimEnd().split('\n')
-    expect(lines[0]).toBe(`${whole}/0000000000000001.rewrite: rewrite file 1, version 2, 69 bytes`)
+    expect(lines[0]).toBe(`${intact}/0000000000000001.rewrite: rewrite file 1, version 2, 69 bytes`)
     expect(lines).toContain('          69  region 3: entry 1, 9 bytes')
     expect(lines).toContain('          69  region 3: put 52 = 01')
     expect(lines.at(-1)).toMatch(/^ +\d+ {2}region 3: compact to 10$/)
     expect(lines.some((line) => line.includes('region 1'))).toBe(false)
 
-    const json = run('dump', whole, '--json', '--payloads')
+    const json = run('dump', intact, '--json', '--payloads')
     const records = json.stdout
       .trimEnd()
       .split('\n')
@@ -105,18 +105,20 @@ describe('stratakv raft-engine dump', () => {
   })
 
   it('exits with 1 and reports the location of unreadable data', async () => {
-    const log = await copyOf('dump-damaged')
+    const log = await copyOf('dump-corrupted')
     const [first] = await appendFiles(log)
     // The checksum of the first batch's items.
     const totalBytes = (await readFile(first!)).readUInt32BE(69 + 3)
     await flip(first!, 69 + totalBytes - 1)
     const { status, stdout } = run('dump', log)
     expect(status).toBe(1)
-    expect(stdout).toMatch(/\d+ {2}FAULT checksum: checksum of the items is [0-9a-f]{8}, not [0-9a-f]{8}\n/)
+    expect(stdout).toMatch(
+      /\d+ {2}FAULT checksum: checksum mismatch in the items: stored [0-9a-f]{8}, computed [0-9a-f]{8}\n/,
+    )
   })
 
   it('exits when its output pipe is closed', () => {
-    const pipeline = `'${process.execPath}' '${command}' raft-engine dump '${whole}' --json --payloads | head -n 1`
+    const pipeline = `'${process.execPath}' '${command}' raft-engine dump '${intact}' --json --payloads | head -n 1`
     const { status, stdout, stderr } = spawnSync('sh', ['-c', pipeline], { encoding: 'utf8' })
     expect([status, stderr]).toEqual([0, ''])
     expect(JSON.parse(stdout)).toMatchObject({ type: 'file' })
@@ -126,7 +128,7 @@ describe('stratakv raft-engine dump', () => {
     for (const [flags, text] of [
       [['dump', directory], /^error: no log files at /],
       [['dump', join(directory, 'none')], /^error: no such file or directory/],
-      [['dump', whole, '--regions', '1,x'], /^error: invalid value "1,x" for --regions: expected region IDs/],
+      [['dump', intact, '--regions', '1,x'], /^error: invalid value "1,x" for --regions: expected region IDs/],
     ] as const) {
       const { status, stdout, stderr } = run(...flags)
       expect([status, stdout]).toEqual([2, ''])
@@ -137,15 +139,15 @@ describe('stratakv raft-engine dump', () => {
 
 describe('stratakv raft-engine check', () => {
   it('exits with 0 for an intact log and leaves it unchanged', async () => {
-    const before = await contentsOf(whole)
-    const { status, stdout, stderr } = run('check', whole)
+    const before = await contentsOf(intact)
+    const { status, stdout, stderr } = run('check', intact)
     expect([status, stderr]).toEqual([0, ''])
-    expect(stdout).toMatch(/^\d+ files, 0\.0 MiB, 31 batches, 90 entries, 3 regions\nwhole\n$/)
-    expect(await contentsOf(whole)).toEqual(before)
+    expect(stdout).toMatch(/^\d+ files, 0\.0 MiB, 31 batches, 90 entries, 3 regions\nok\n$/)
+    expect(await contentsOf(intact)).toEqual(before)
   })
 
   it('exits with 1 for corruption and the resulting holes, and changes nothing', async () => {
-    const log = await copyOf('check-damaged')
+    const log = await copyOf('check-corrupted')
     const files = await appendFiles(log)
     await flip(files[1]!, 100)
     const before = await contentsOf(log)
@@ -167,7 +169,7 @@ describe('stratakv raft-engine check', () => {
 
 describe('stratakv raft-engine repair', () => {
   it('has nothing to do for an intact log', () => {
-    expect(run('repair', whole, '--apply')).toEqual({ status: 0, stdout: 'nothing to do\n', stderr: '' })
+    expect(run('repair', intact, '--apply')).toEqual({ status: 0, stdout: 'nothing to do\n', stderr: '' })
   })
 
   it('prints a plan, and executes it with --apply', async () => {
@@ -219,7 +221,7 @@ describe('stratakv raft-engine repair', () => {
   })
 
   it('rejects invalid rules and a log that is in use', async () => {
-    const wrong = run('repair', whole, '--rule', 'hole')
+    const wrong = run('repair', intact, '--rule', 'hole')
     expect([wrong.status, wrong.stderr]).toEqual([2, expect.stringMatching(/^error: repair rule "hole": /)])
     const log = await copyOf('repair-in-use')
     const engine = await openLog(log)
@@ -237,31 +239,31 @@ describe('stratakv raft-engine repair', () => {
 describe('stratakv raft-engine convert', () => {
   it('converts to version 1 and back with identical contents', async () => {
     const [v1, v2] = [join(directory, 'v1'), join(directory, 'v2')]
-    const first = run('convert', whole, v1, '--format-version', '1')
+    const first = run('convert', intact, v1, '--format-version', '1')
     expect([first.status, first.stderr]).toEqual([0, ''])
-    expect(first.stdout).toMatch(/: version 1, \d+ files, 0\.0 MiB, 31 batches; compared with /)
+    expect(first.stdout).toMatch(/: version 1, \d+ files, 0\.0 MiB, 31 batches; verified against /)
     const second = run('convert', v1, v2, '--format-version', '2', '--json')
-    expect(JSON.parse(second.stdout)).toMatchObject({ version: 2, batchCount: 31, leftOutCount: 0 })
+    expect(JSON.parse(second.stdout)).toMatchObject({ version: 2, batchCount: 31, skippedCount: 0 })
     expect((await readFile(join(v1, '0000000000000001.raftlog')))[60]).toBe(1)
     const engine = await openLog(v1, { formatVersion: 1 })
     expect([engine.firstIndex(3), engine.lastIndex(3)]).toEqual([10, 30])
     expect(new TextDecoder().decode(await engine.entry(2, 17))).toBe('entry 2/17')
     await engine.close()
-    const { LOCK: _, ...source } = await contentsOf(whole)
+    const { LOCK: _, ...source } = await contentsOf(intact)
     const back = Object.entries(await contentsOf(v2))
     for (const [name, hex] of back) expect(hex, name).toBe(source[name])
   })
 
   it('rejects an existing target, a corrupted log, and an invalid version', async () => {
-    const log = await copyOf('convert-damaged')
+    const log = await copyOf('convert-corrupted')
     const [first] = await appendFiles(log)
     await flip(first!, 100)
     const target = join(directory, 'never')
     for (const [flags, status, text] of [
-      [[whole, log, '--format-version', '1'], 2, /already exists/],
+      [[intact, log, '--format-version', '1'], 2, /already exists/],
       [[log, target, '--format-version', '1'], 2, /is corrupted at /],
-      [[whole, target], 1, /required option '--format-version/],
-      [[whole, target, '--format-version', '3'], 1, /Allowed choices are 1, 2/],
+      [[intact, target], 1, /required option '--format-version/],
+      [[intact, target, '--format-version', '3'], 1, /Allowed choices are 1, 2/],
     ] as const) {
       const failed = run('convert', ...flags)
       expect(failed.status).toBe(status)
@@ -320,8 +322,11 @@ describe('stratakv raft-engine stress', () => {
   it('does not write to an existing log without --reuse-data', async () => {
     const log = await copyOf('stress-in-the-way')
     const before = await contentsOf(log)
-    const refused = run('stress', log, ...quick)
-    expect([refused.status, refused.stderr]).toEqual([1, expect.stringMatching(/already contains a log: use another directory/)])
+    const rejected = run('stress', log, ...quick)
+    expect([rejected.status, rejected.stderr]).toEqual([
+      1,
+      expect.stringMatching(/already contains a log: use another directory/),
+    ])
     expect(await contentsOf(log)).toEqual(before)
     const flags = [...quick, '--purge-rewrite-threshold', '1MiB', '--format-version', '1', '--seed', '7', '--json']
     const taken = run('stress', log, '--reuse-data', ...flags, '--write-without-sync', '--payloads', 'repeated')
@@ -340,8 +345,8 @@ describe('stratakv raft-engine stress', () => {
     ['--regions', '4', /batchRegionCount: 5 regions in a batch/],
     ['--force-compact-factor', '1', /compactFactor: 1 is not between/],
     ['--purge-threshold', '1MiB', /raft-engine.purge-threshold is 1048576/],
-  ])('refuses %s %s', (flag, value, text) => {
-    const { status, stderr } = run('stress', join(directory, 'refused'), flag, value)
+  ])('rejects %s %s', (flag, value, text) => {
+    const { status, stderr } = run('stress', join(directory, 'rejected'), flag, value)
     expect(status).toBe(1)
     expect(stderr).toMatch(text)
   })

@@ -28,7 +28,7 @@ const start = (...flags: string[]) =>
   NodeProcess.start({ command, flags: [...anyPorts, '--data-dir', dataDir, ...flags] })
 const run = (...flags: string[]) => NodeProcess.run({ command, flags })
 /** Expects exit code 1 and a one-line error. */
-async function refusal(...flags: string[]): Promise<string> {
+async function rejection(...flags: string[]): Promise<string> {
   const { code, stdout, stderr } = await run(...flags)
   expect([code, stdout], stderr).toEqual([1, ''])
   expect(stderr).toMatch(/^error: .*\n$/)
@@ -66,18 +66,18 @@ async function expectAll(node: NodeProcess, keys: readonly string[]): Promise<vo
   using pd = new RpcClient(node.pd)
   const { context } = await findRoute(pd)
   for (let start = 0; start < keys.length; start += keysPerRequest) {
-    const asked = keys.slice(start, start + keysPerRequest)
-    const request = kvrpcpb.RawBatchGetRequest.create({ context, keys: asked.map(bytes) })
+    const requested = keys.slice(start, start + keysPerRequest)
+    const request = kvrpcpb.RawBatchGetRequest.create({ context, keys: requested.map(bytes) })
     const { pairs } = await store.call(tikvMethods.rawBatchGet, request)
     const found = new Map(pairs.map(({ key, value }) => [String(Buffer.from(key)), String(Buffer.from(value))]))
-    expect(found).toEqual(new Map(asked.map((key) => [key, `value of ${key}`])))
+    expect(found).toEqual(new Map(requested.map((key) => [key, `value of ${key}`])))
   }
 }
 
 describe('a second node', { tags: 'long' }, () => {
   it('on the same directory is rejected with the reason, and the first keeps running', async () => {
     await using first = await start()
-    const text = await refusal(...anyPorts, '--data-dir', dataDir)
+    const text = await rejection(...anyPorts, '--data-dir', dataDir)
     expect(text).toContain(`data directory ${dataDir} is in use by`)
     expect(text).toContain(String(first.pid))
     expect(text).toContain('storage.data-dir')
@@ -103,7 +103,7 @@ describe('a port in use', () => {
       const server = createServer()
       await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
       const address = `127.0.0.1:${(server.address() as { port: number }).port}`
-      const text = await refusal(...anyPorts, '--data-dir', dataDir, flag, address)
+      const text = await rejection(...anyPorts, '--data-dir', dataDir, flag, address)
       expect(text).toBe(`error: ${address} is in use by another process: stop it, or set ${key} to another address\n`)
       await new Promise((resolve) => server.close(resolve))
     })
@@ -118,24 +118,26 @@ describe('a configuration', { tags: 'long' }, () => {
   }
 
   it('with invalid TOML is rejected with the line number', async () => {
-    expect(await refusal(...(await withFile('[storage]\nreserve-space = = 1\n')))).toMatch(/node\.toml: line 2, column/)
+    expect(await rejection(...(await withFile('[storage]\nreserve-space = = 1\n')))).toMatch(
+      /node\.toml: line 2, column/,
+    )
   })
 
   it('with an invalid value is rejected with the key, the value and what is expected', async () => {
     const cases = [
       [
         'log.level = 5',
-        'configuration key log.level takes "debug" or "info" or "warn" or "error" or "fatal", but is 5',
+        'invalid value 5 for configuration key log.level: expected "debug" or "info" or "warn" or "error" or "fatal"',
       ],
-      ['storage.max-key-size = "1GiB"', 'configuration key storage.max-key-size takes a size'],
-      ['storage.api-version = 3', 'configuration key storage.api-version takes 1 or 2, but is 3'],
+      ['storage.max-key-size = "1GiB"', 'configuration key storage.max-key-size: expected a size'],
+      ['storage.api-version = 3', 'invalid value 3 for configuration key storage.api-version: expected 1 or 2'],
     ] as const
-    for (const [toml, text] of cases) expect(await refusal(...(await withFile(toml)))).toContain(text)
+    for (const [toml, text] of cases) expect(await rejection(...(await withFile(toml)))).toContain(text)
   })
 
   it('that does not exist is rejected with its path', async () => {
     const path = join(directory, 'missing.toml')
-    expect(await refusal('--config', path)).toContain(`configuration file ${path}: ENOENT`)
+    expect(await rejection('--config', path)).toContain(`configuration file ${path}: ENOENT`)
   })
 
   it('with an unknown key logs a suggestion and starts; flags override the file', async () => {
@@ -164,7 +166,7 @@ describe('a configuration', { tags: 'long' }, () => {
     expect(uncommented).toContain('\nreserve-space = "64MiB"')
     await using node = await NodeProcess.start({ command, flags: await withFile(uncommented) })
     const { stderr } = await node.stop('SIGTERM')
-    expect(stderr).not.toContain('is unknown')
+    expect(stderr).not.toContain('unknown configuration key')
   })
 })
 
@@ -196,8 +198,8 @@ describe('shutdown', () => {
       using pd = new RpcClient(node.pd)
       const { clusterId } = await findRoute(pd)
       const request = TsoRequest.encode(TsoRequest.create({ header: RequestHeader.create({ clusterId }), count: 1 }))
-      const { answers } = await pd.converse(pdMethods.tso, [request])
-      const { physical, logical } = answers[0]!.timestamp!
+      const { responses } = await pd.exchange(pdMethods.tso, [request])
+      const { physical, logical } = responses[0]!.timestamp!
       const timestamp = (BigInt(physical) << 18n) + BigInt(logical)
       expect(timestamp).toBeGreaterThan(lastTimestamp)
       lastTimestamp = timestamp
@@ -234,7 +236,7 @@ describe('shutdown', () => {
 describe('the startup banner', () => {
   it('may hit a closed pipe: the node still serves and exits cleanly', { tags: 'long' }, async () => {
     const flags = [...anyPorts, '--data-dir', dataDir, '--log-level', 'debug']
-    const { code, stderr } = await NodeProcess.runUnread({ command, flags }, 'SIGTERM')
+    const { code, stderr } = await NodeProcess.runWithClosedStdout({ command, flags }, 'SIGTERM')
     expect(stderr).toContain('shut down cleanly')
     expect(code).toBe(0)
   })

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { quoted, unfinishedWord, wordsOf } from '../src/shell/shell-line.ts'
+import { partialWord, quoted, splitWords } from '../src/shell/shell-line.ts'
 
-const textsOf = (line: string) => wordsOf(line).map(({ text }) => text)
+const textsOf = (line: string) => splitWords(line).map(({ text }) => text)
 
 it('splits a line into words, preserving quoted spaces and key escapes', () => {
   expect(textsOf('  put  a\\x00b "two words" ')).toEqual(['put', 'a\\x00b', 'two words'])
@@ -15,9 +15,9 @@ it('round-trips every quoted key', () => {
 })
 
 it('identifies the word to complete', () => {
-  expect(unfinishedWord('ge')).toEqual({ kind: 'command', text: 'ge', typed: 'ge' })
-  expect(unfinishedWord('get ')).toEqual({ kind: 'key', text: '', typed: '' })
-  expect(unfinishedWord('get ci')).toEqual({ kind: 'key', text: 'ci', typed: 'ci' })
-  expect(unfinishedWord('get "two wo')).toEqual({ kind: 'key', text: 'two wo', typed: '"two wo' })
-  expect(unfinishedWord('')).toEqual({ kind: 'command', text: '', typed: '' })
+  expect(partialWord('ge')).toEqual({ kind: 'command', text: 'ge', typed: 'ge' })
+  expect(partialWord('get ')).toEqual({ kind: 'key', text: '', typed: '' })
+  expect(partialWord('get ci')).toEqual({ kind: 'key', text: 'ci', typed: 'ci' })
+  expect(partialWord('get "two wo')).toEqual({ kind: 'key', text: 'two wo', typed: '"two wo' })
+  expect(partialWord('')).toEqual({ kind: 'command', text: '', typed: '' })
 })

@@ -35,7 +35,7 @@ describe('a leader that was suspended past its lease', () => {
       await client.raw.put('k', 'old')
       const { region, leader } = (await placementDriver.regionByKey(bytes('k')))!
       const { address } = (await placementDriver.store(leader!.storeId))!
-      const line = cluster.greeting.split('\n').find((one) => one.includes(`${address} `))!
+      const line = cluster.banner.split('\n').find((one) => one.includes(`${address} `))!
       const leaderProcess = Number(/process (\d+)/.exec(line)![1])
       const context = kvrpcpb.Context.create({
         regionId: region.id,

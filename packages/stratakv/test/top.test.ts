@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest'
-import type { ClusterMeasure, StoreMeasure } from '../src/top/cluster-measure.ts'
+import type { ClusterSample, StoreSample } from '../src/top/cluster-sample.ts'
 import { readMetrics } from '../src/top/metrics-text.ts'
-import { afterKey, firstChoice, keysIn } from '../src/top/top-keys.ts'
-import { topText } from '../src/top/top-text.ts'
+import { defaultSelection, handleKey, parseKeys } from '../src/top/top-keys.ts'
+import { renderTop } from '../src/top/top-render.ts'
 import { topView } from '../src/top/top-view.ts'
 
 /** A store that has served `fast` gets within 1 ms and `slow` gets within 4 ms. */
-function store(id: number, counts: readonly [fast: number, slow: number] | undefined): StoreMeasure {
+function store(id: number, counts: readonly [fast: number, slow: number] | undefined): StoreSample {
   const metrics =
     counts &&
     readMetrics(`# TYPE tikv_grpc_msg_duration_seconds histogram
@@ -29,13 +29,13 @@ tikv_scheduler_throttle_flow ${id === 1 ? 2 ** 21 : 0}
   }
 }
 
-function measure(takenAt: number, ...stores: StoreMeasure[]): ClusterMeasure {
+function sample(takenAt: number, ...stores: StoreSample[]): ClusterSample {
   return { takenAt, stores, regions: [{ id: 7, storeId: 1, startKey: '61ff', writtenBytes: 2048, readBytes: 0 }] }
 }
 
 const view = topView(
-  measure(1000, store(1, [1000, 0]), store(2, [5000, 5]), store(3, undefined)),
-  measure(3000, store(1, [1990, 10]), store(2, [4, 0]), store(3, undefined)),
+  sample(1000, store(1, [1000, 0]), store(2, [5000, 5]), store(3, undefined)),
+  sample(3000, store(1, [1990, 10]), store(2, [4, 0]), store(3, undefined)),
 )
 
 it('computes rates from two samples, except for restarted or unreachable stores', () => {
@@ -47,26 +47,26 @@ it('computes rates from two samples, except for restarted or unreachable stores'
 })
 
 it('fits any width by dropping the least important columns first', () => {
-  const wide = topText(view, firstChoice, { width: 200, height: 50 })
-  expect(wide[0]).toBe(
-    '500 commands/s   p99 1 ms   0 failures/s   0 lock waits   writes throttled on 1 stores',
-  )
+  const wide = renderTop(view, defaultSelection, { width: 200, height: 50 })
+  expect(wide[0]).toBe('500 commands/s   p99 1 ms   0 failures/s   0 lock waits   writes throttled on 1 stores')
   expect(wide[1]).toBe('no metrics from store 3: unreachable')
   expect(wide[3]).toMatch(/^STORE +COMMANDS\/S↓ .* WRITE LIMIT +FREE$/)
   expect(wide[4]).toMatch(/^1 10.0.0.1:20160 +500 .* 2 MiB\/s +1TiB$/)
   for (let width = 1; width < 120; width++) {
-    for (const line of topText(view, { table: 'stores', column: 9 }, { width, height: 4 })) {
+    for (const line of renderTop(view, { table: 'stores', column: 9 }, { width, height: 4 })) {
       expect(line.length).toBeLessThanOrEqual(width)
     }
   }
-  expect(topText(view, { table: 'stores', column: 9 }, { width: 32, height: 9 })[3]).toBe('STORE             FREE↓')
+  expect(renderTop(view, { table: 'stores', column: 9 }, { width: 32, height: 9 })[3]).toBe('STORE             FREE↓')
 })
 
 it('handles keys that switch tables, sort and quit', () => {
-  expect(afterKey(firstChoice, '\t')).toEqual({ table: 'commands', column: 1 })
-  expect(afterKey({ table: 'commands', column: 2 }, '>')).toEqual({ table: 'commands', column: 0 })
-  expect(afterKey(firstChoice, 'x')).toBe(firstChoice)
-  expect(keysIn('\t\u001b[Cq')).toEqual(['\t', '\u001b[C', 'q'])
-  expect(['q', '\u0003'].map((key) => afterKey(firstChoice, key))).toEqual(['quit', 'quit'])
-  expect(topText(view, { table: 'regions', column: 1 }, { width: 80, height: 9 }).at(-1)).toMatch(/^7 +2 KiB .*a\\xff$/)
+  expect(handleKey(defaultSelection, '\t')).toEqual({ table: 'commands', column: 1 })
+  expect(handleKey({ table: 'commands', column: 2 }, '>')).toEqual({ table: 'commands', column: 0 })
+  expect(handleKey(defaultSelection, 'x')).toBe(defaultSelection)
+  expect(parseKeys('\t\u001b[Cq')).toEqual(['\t', '\u001b[C', 'q'])
+  expect(['q', '\u0003'].map((key) => handleKey(defaultSelection, key))).toEqual(['quit', 'quit'])
+  expect(renderTop(view, { table: 'regions', column: 1 }, { width: 80, height: 9 }).at(-1)).toMatch(
+    /^7 +2 KiB .*a\\xff$/,
+  )
 })

@@ -1,11 +1,11 @@
 import {
+  type CompactionBacklog,
   checkArgument,
   columnFamilies,
-  type EngineBrakes,
   type FlowSignals,
   is,
   MiB,
-  type TreeDebt,
+  type WriteStallThresholds,
 } from '@stratakv/core'
 
 export interface CompactingTreeOptions {
@@ -29,7 +29,7 @@ const maxLevel1Bytes = MiB(10)
 const fanOut = 10
 const tableBytes = MiB(8)
 const level0Trigger = 4
-const brakes = { level0Files: { slow: 8, stop: 12 } } as const satisfies EngineBrakes
+const stallThresholds = { level0Files: { slow: 8, stop: 12 } } as const satisfies WriteStallThresholds
 
 const compactingTreeOptionsCheck = is.object<CompactingTreeOptions>({
   memtableBytes: is.nonNegative,
@@ -43,7 +43,7 @@ const compactingTreeOptionsCheck = is.object<CompactingTreeOptions>({
  * exceeds its target size. Tests and the simulator can slow down, stop and resume its disk to exercise flow control.
  */
 export class CompactingTree implements FlowSignals {
-  readonly brakes = brakes
+  readonly stallThresholds = stallThresholds
   rangeDeletionCount = 0
   /** May be changed at any time. 0 stops flushes and compaction. */
   bytesPerSecond: number
@@ -68,7 +68,7 @@ export class CompactingTree implements FlowSignals {
   /** True while a writer would have to wait. */
   get isStopped(): boolean {
     if (this.#memtable < this.#memtableBytes) return false
-    return this.#flushing > 0 || this.#level0Files >= brakes.level0Files.stop
+    return this.#flushing > 0 || this.#level0Files >= stallThresholds.level0Files.stop
   }
 
   /** Accepts a write unless the tree {@link isStopped}, and returns whether it did. */
@@ -104,7 +104,7 @@ export class CompactingTree implements FlowSignals {
     }
   }
 
-  debts(): readonly TreeDebt[] {
+  backlogs(): readonly CompactionBacklog[] {
     return [
       {
         columnFamilies,

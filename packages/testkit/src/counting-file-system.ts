@@ -6,19 +6,19 @@ export interface CountingFileSystemOptions {
    * Minimum number of recent entries that the log keeps. Older ones are dropped when it reaches twice this size.
    * Default: 100,000.
    */
-  readonly maxLogCount?: number
+  readonly maxLogEntries?: number
 }
 
 /** An entry of the log: a call that began or ended, or a note of the test. */
 export type FileEvent =
   | {
-      readonly moment: 'start' | 'done' | 'failed'
+      readonly phase: 'start' | 'done' | 'failed'
       readonly operation: FileOperation
       readonly path: string
       /** Bytes to read or write; for a read that is `done`, the bytes that were read. 0 for all other operations. */
       readonly byteCount: number
     }
-  | { readonly moment: 'note'; readonly text: string }
+  | { readonly phase: 'note'; readonly text: string }
 
 /**
  * A wrapper that counts the calls of a file system and logs them. With {@link note} a test can add its own events to
@@ -37,24 +37,24 @@ export interface CountingFileSystem extends FileSystem {
   reset(): void
 }
 
-const countingFileSystemOptionsCheck = is.options<CountingFileSystemOptions>({ maxLogCount: is.nonNegative })
+const countingFileSystemOptionsCheck = is.options<CountingFileSystemOptions>({ maxLogEntries: is.nonNegative })
 
 export function countingFileSystem(inner: FileSystem, options: CountingFileSystemOptions = {}): CountingFileSystem {
   checkArgument('inner', inner, is.fileSystem)
   checkArgument('options', options, countingFileSystemOptionsCheck)
-  return new Counting(inner, options.maxLogCount ?? 100_000)
+  return new Counting(inner, options.maxLogEntries ?? 100_000)
 }
 
 class Counting extends InterceptedFileSystem implements CountingFileSystem {
-  readonly #maxLogCount: number
+  readonly #maxLogEntries: number
   #counts = noCounts()
   #readBytes = 0
   #writtenBytes = 0
   #log: FileEvent[] = []
 
-  constructor(inner: FileSystem, maxLogCount: number) {
+  constructor(inner: FileSystem, maxLogEntries: number) {
     super(inner, (call, run) => this.#count(call, run))
-    this.#maxLogCount = maxLogCount
+    this.#maxLogEntries = maxLogEntries
   }
 
   get counts(): Readonly<Record<FileOperation, number>> {
@@ -74,7 +74,7 @@ class Counting extends InterceptedFileSystem implements CountingFileSystem {
   }
 
   note(text: string): void {
-    this.#add({ moment: 'note', text })
+    this.#add({ phase: 'note', text })
   }
 
   reset(): void {
@@ -86,18 +86,18 @@ class Counting extends InterceptedFileSystem implements CountingFileSystem {
 
   async #count<T>(call: FileCall, run: () => Promise<T>): Promise<T> {
     const { operation, path } = call
-    const askedFor = askedBytes(call)
-    this.#add({ moment: 'start', operation, path, byteCount: askedFor })
+    const requested = requestedBytes(call)
+    this.#add({ phase: 'start', operation, path, byteCount: requested })
     try {
       const result = await run()
-      const byteCount = operation === 'read' ? Number(result) : askedFor
+      const byteCount = operation === 'read' ? Number(result) : requested
       if (operation === 'read') this.#readBytes += byteCount
       if (operation === 'write' || operation === 'append') this.#writtenBytes += byteCount
       this.#counts[operation]++
-      this.#add({ moment: 'done', operation, path, byteCount })
+      this.#add({ phase: 'done', operation, path, byteCount })
       return result
     } catch (error) {
-      this.#add({ moment: 'failed', operation, path, byteCount: askedFor })
+      this.#add({ phase: 'failed', operation, path, byteCount: requested })
       throw error
     }
   }
@@ -105,11 +105,11 @@ class Counting extends InterceptedFileSystem implements CountingFileSystem {
   #add(event: FileEvent): void {
     this.#log.push(event)
     // Drop entries in bulk, because dropping one per call would be slow.
-    if (this.#log.length >= 2 * this.#maxLogCount) this.#log = this.#log.slice(-this.#maxLogCount)
+    if (this.#log.length >= 2 * this.#maxLogEntries) this.#log = this.#log.slice(-this.#maxLogEntries)
   }
 }
 
-function askedBytes({ target, chunks }: FileCall): number {
+function requestedBytes({ target, chunks }: FileCall): number {
   if (target !== undefined) return target.length
   let sum = 0
   for (const chunk of chunks ?? []) sum += chunk.length

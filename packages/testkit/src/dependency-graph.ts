@@ -57,8 +57,8 @@ export class DependencyGraph {
 
   /** In most histories few edges are part of a cycle, and following the others would dominate the search time. */
   #dropEdgesOutsideCycles(): void {
-    const followers = new Map([...this.#edges].map(([id, edges]) => [id, edges.map(({ to }) => to)]))
-    const components = strongComponents(followers)
+    const successors = new Map([...this.#edges].map(([id, edges]) => [id, edges.map(({ to }) => to)]))
+    const components = strongComponents(successors)
     for (const [id, edges] of this.#edges) {
       const kept = edges.filter(({ to }) => components.get(to) === components.get(id))
       this.#edges.set(id, kept)
@@ -87,29 +87,31 @@ export class DependencyGraph {
    * several times: the rest of the path depends on whether it was reached by an anti-dependency, and on how many there were before.
    */
   #pathBack(start: number, follows: (kind: Dependency) => boolean, maxAntiCount: number): number[] | undefined {
-    interface Place {
+    interface SearchNode {
       readonly id: number
-      readonly isOverAnti: boolean
+      readonly isReachedByAnti: boolean
       readonly antiCount: number
       readonly startsWithAnti: boolean
-      readonly before: Place | undefined
+      readonly before: SearchNode | undefined
     }
-    const queue: Place[] = [{ id: start, isOverAnti: false, antiCount: 0, startsWithAnti: false, before: undefined }]
+    const queue: SearchNode[] = [
+      { id: start, isReachedByAnti: false, antiCount: 0, startsWithAnti: false, before: undefined },
+    ]
     const visited = new Set<string>()
-    for (let place = queue.shift(); place !== undefined; place = queue.shift()) {
-      for (const { to, kind } of this.#edges.get(place.id) ?? []) {
+    for (let node = queue.shift(); node !== undefined; node = queue.shift()) {
+      for (const { to, kind } of this.#edges.get(node.id) ?? []) {
         if (!follows(kind)) continue
         const isAnti = kind === 'rw'
-        if (isAnti && (place.isOverAnti || place.antiCount >= maxAntiCount)) continue
-        const startsWithAnti = place.before === undefined ? isAnti : place.startsWithAnti
+        if (isAnti && (node.isReachedByAnti || node.antiCount >= maxAntiCount)) continue
+        const startsWithAnti = node.before === undefined ? isAnti : node.startsWithAnti
         // The last edge of a cycle is followed by its first, so they must not both be anti-dependencies.
         if (to === start && isAnti && startsWithAnti) continue
-        const next: Place = {
+        const next: SearchNode = {
           id: to,
-          isOverAnti: isAnti,
-          antiCount: place.antiCount + (isAnti ? 1 : 0),
+          isReachedByAnti: isAnti,
+          antiCount: node.antiCount + (isAnti ? 1 : 0),
           startsWithAnti,
-          before: place,
+          before: node,
         }
         if (to === start) return idsOf(next)
         const name = `${to}/${isAnti}/${startsWithAnti}/${maxAntiCount === Number.POSITIVE_INFINITY ? 0 : next.antiCount}`
@@ -120,9 +122,9 @@ export class DependencyGraph {
     }
     return undefined
 
-    function idsOf(last: Place): number[] {
+    function idsOf(last: SearchNode): number[] {
       const ids: number[] = []
-      for (let place = last.before; place !== undefined; place = place.before) ids.unshift(place.id)
+      for (let node = last.before; node !== undefined; node = node.before) ids.unshift(node.id)
       return ids
     }
   }

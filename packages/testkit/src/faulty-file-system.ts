@@ -1,5 +1,4 @@
 import {
-  below,
   checkArgument,
   concatBytes,
   FileIoError,
@@ -7,6 +6,7 @@ import {
   fileError,
   is,
   type Random,
+  randomBelow,
 } from '@stratakv/core'
 import {
   type ArmedFileFault,
@@ -58,7 +58,7 @@ class Faulty extends InterceptedFileSystem implements FaultyFileSystem {
   #armed: readonly RuleState[] = []
 
   constructor(inner: FileSystem, { random, rules = [] }: FaultyFileSystemOptions) {
-    super(inner, (call, run) => this.#pass(call, run))
+    super(inner, (call, run) => this.#applyFault(call, run))
     this.#random = random
     for (const rule of rules) this.arm(rule)
   }
@@ -68,8 +68,8 @@ class Faulty extends InterceptedFileSystem implements FaultyFileSystem {
   }
 
   arm(rule: FileFaultRule): ArmedFileFault {
-    const state = new RuleState(rule, (gone) => {
-      this.#armed = this.#armed.filter((other) => other !== gone)
+    const state = new RuleState(rule, (disarmed) => {
+      this.#armed = this.#armed.filter((other) => other !== disarmed)
     })
     this.#armed = [...this.#armed, state]
     return state
@@ -79,7 +79,7 @@ class Faulty extends InterceptedFileSystem implements FaultyFileSystem {
     return ['faulty file system', ...this.#armed.map(String)].join('\n  ')
   }
 
-  async #pass<T>(call: FileCall, run: () => Promise<T>): Promise<T> {
+  async #applyFault<T>(call: FileCall, run: () => Promise<T>): Promise<T> {
     const fault = this.#armed.find((state) => state.fires(call, this.#random))?.rule.fault
     if (fault === undefined) return run()
     switch (fault.type) {
@@ -92,18 +92,18 @@ class Faulty extends InterceptedFileSystem implements FaultyFileSystem {
       case 'short-read': {
         const readCount = Number(await run())
         // At least one byte is missing, unless none was read.
-        return below(this.#random, Math.max(1, readCount)) as T
+        return randomBelow(this.#random, Math.max(1, readCount)) as T
       }
       case 'flip-bit': {
         const result = await run()
         const readCount = Number(result)
         if (readCount > 0) {
-          const bit = below(this.#random, readCount * 8)
+          const bit = randomBelow(this.#random, readCount * 8)
           call.target![bit >> 3]! ^= 1 << (bit & 7)
         }
         return result
       }
-      case 'lie':
+      case 'skip-sync':
         // A rule allows this only for calls that return nothing.
         return undefined as T
     }
@@ -124,7 +124,7 @@ class Faulty extends InterceptedFileSystem implements FaultyFileSystem {
     const kept: [number, number][] = []
     for (let start = 0; start < lengthBytes; ) {
       const end = Math.min(lengthBytes, start + sectorBytes - ((offset + start) % sectorBytes))
-      if (below(this.#random, 2) === 0) kept.push([start, end])
+      if (randomBelow(this.#random, 2) === 0) kept.push([start, end])
       start = end
     }
     return kept

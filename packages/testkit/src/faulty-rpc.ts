@@ -14,7 +14,7 @@ import {
 } from '@stratakv/core'
 
 /** The call for which a fault is being chosen. */
-export interface RpcCallSeen {
+export interface RpcCallInfo {
   readonly address: string
   /** Path of the method, e.g. `/tikvpb.Tikv/KvGet`. */
   readonly path: string
@@ -27,22 +27,22 @@ export type RpcFault =
   /** The request is lost: the server never receives it, and the call fails with UNAVAILABLE. */
   | { readonly type: 'lose-request' }
   /** The response is lost: the server handles the request, but the call fails with UNAVAILABLE. */
-  | { readonly type: 'lose-answer' }
+  | { readonly type: 'lose-response' }
   /** The call fails with UNAVAILABLE immediately, but the server receives the request `delayMs` later. */
   | { readonly type: 'arrive-late'; readonly delayMs: number }
   /** The request is delayed by `requestMs`, and the response by `responseMs`. */
-  | { readonly type: 'delay'; readonly requestMs: number; readonly answerMs: number }
+  | { readonly type: 'delay'; readonly requestMs: number; readonly responseMs: number }
   /** The caller gets `response`, and the server never receives the request. `response` must be a new message for each call. */
-  | { readonly type: 'answer'; readonly response: unknown }
+  | { readonly type: 'respond'; readonly response: unknown }
 
 export interface FaultyRpcOptions {
   /** Chooses the fault for each unary call before it is sent. Returns `undefined` for no fault. */
-  fault(call: RpcCallSeen): RpcFault | undefined
+  fault(call: RpcCallInfo): RpcFault | undefined
   /**
    * Chooses the number of server messages after which a stream breaks with UNAVAILABLE. Returns `undefined` for no
    * fault.
    */
-  breakStreamAfter?(call: RpcCallSeen): number | undefined
+  breakStreamAfter?(call: RpcCallInfo): number | undefined
 }
 
 export interface FaultyRpc extends Rpc {
@@ -96,15 +96,15 @@ class Faulty implements FaultyRpc {
         return this.#inner.unary(address, method, request, options)
       case 'lose-request':
         return Promise.reject(lost())
-      case 'lose-answer':
-        return this.#loseAnswer(() => this.#inner.unary(address, method, request, options))
+      case 'lose-response':
+        return this.#loseResponse(() => this.#inner.unary(address, method, request, options))
       case 'arrive-late':
         this.#sendLate(fault.delayMs, () => this.#inner.unary(address, method, request))
         return Promise.reject(lost())
-      case 'answer':
+      case 'respond':
         return Promise.resolve(fault.response as Res)
       case 'delay':
-        return this.#delay(fault, options, (left) => this.#inner.unary(address, method, request, left))
+        return this.#delay(fault, options, (remaining) => this.#inner.unary(address, method, request, remaining))
     }
   }
 
@@ -125,7 +125,7 @@ class Faulty implements FaultyRpc {
     await this.#inner.close()
   }
 
-  async #loseAnswer(call: () => MaybePromise<unknown>): Promise<never> {
+  async #loseResponse(call: () => MaybePromise<unknown>): Promise<never> {
     await call()
     throw lost()
   }
@@ -147,11 +147,11 @@ class Faulty implements FaultyRpc {
   ): Promise<Res> {
     const { timeoutMs, ...rest } = options
     const deadline = timeoutMs === undefined ? undefined : this.#clock.now() + timeoutMs
-    const left = () => (deadline === undefined ? rest : { ...rest, timeoutMs: deadline - this.#clock.now() })
-    await this.#wait(fault.requestMs, left())
-    const answer = call(left())
-    const response = isPromise(answer) ? await answer : answer
-    await this.#wait(fault.answerMs, left())
+    const remaining = () => (deadline === undefined ? rest : { ...rest, timeoutMs: deadline - this.#clock.now() })
+    await this.#wait(fault.requestMs, remaining())
+    const result = call(remaining())
+    const response = isPromise(result) ? await result : result
+    await this.#wait(fault.responseMs, remaining())
     return response
   }
 

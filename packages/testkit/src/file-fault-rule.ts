@@ -1,4 +1,4 @@
-import { assert, below, fraction, is, type Random } from '@stratakv/core'
+import { assert, is, type Random, randomBelow, randomFraction } from '@stratakv/core'
 import type { FileCall, FileOperation } from './intercepted-file-system.ts'
 
 /** A fault to inject into a file system call. */
@@ -18,7 +18,7 @@ export type Fault =
    * A `sync` or `syncDirectory` reports success without doing anything. Use it to verify that a durability test would
    * notice.
    */
-  | { readonly type: 'lie' }
+  | { readonly type: 'skip-sync' }
 
 /**
  * Specifies which calls fail, and how. `on` and `path` match calls, `nth` and `times` select a range of the matches,
@@ -33,7 +33,7 @@ export interface FileFaultRule {
   /** How many matching calls fail, starting with the `nth`. Default: all. */
   readonly times?: number
   /** Probability that a selected call fails, in (0, 1]. Default: 1. */
-  readonly chance?: number
+  readonly probability?: number
   readonly fault: Fault
 }
 
@@ -52,7 +52,7 @@ const faultOperations: Readonly<Record<Exclude<Fault['type'], 'error'>, readonly
   'torn-write': ['write', 'append'],
   'short-read': ['read'],
   'flip-bit': ['read'],
-  lie: ['sync', 'syncDirectory'],
+  'skip-sync': ['sync', 'syncDirectory'],
 }
 
 /** An active rule. It counts the matching calls and decides which of them fail. */
@@ -67,10 +67,10 @@ export class RuleState implements ArmedFileFault {
     this.rule = rule
     this.#disarm = disarm
     this.#operations = typeof rule.on === 'string' ? [rule.on] : rule.on
-    const { nth = 1, times = 1, chance = 1, fault } = rule
+    const { nth = 1, times = 1, probability = 1, fault } = rule
     assert(Number.isInteger(nth) && nth >= 1, 'nth must be an integer >= 1')
     assert(Number.isInteger(times) && times >= 1, 'times must be an integer >= 1')
-    assert(chance > 0 && chance <= 1, 'probability must be in (0, 1]')
+    assert(probability > 0 && probability <= 1, 'probability must be in (0, 1]')
     assert(this.#operations.length > 0, 'a rule must name at least one operation')
     if (fault.type !== 'error') {
       const possible = faultOperations[fault.type]
@@ -95,7 +95,7 @@ export class RuleState implements ArmedFileFault {
 
   /** Counts the call if it matches, and returns whether it must fail. */
   fires(call: FileCall, random: Random): boolean {
-    const { path, nth = 1, times = Number.POSITIVE_INFINITY, chance = 1 } = this.rule
+    const { path, nth = 1, times = Number.POSITIVE_INFINITY, probability = 1 } = this.rule
     if (!this.#operations.includes(call.operation)) return false
     if (
       path !== undefined &&
@@ -106,17 +106,17 @@ export class RuleState implements ArmedFileFault {
     }
     this.#matchedCount++
     if (this.#matchedCount < nth || this.#matchedCount >= nth + times) return false
-    if (chance < 1 && fraction(random) >= chance) return false
+    if (probability < 1 && randomFraction(random) >= probability) return false
     this.#firedCount++
     return true
   }
 
   toString(): string {
-    const { path, nth = 1, times, chance = 1, fault } = this.rule
+    const { path, nth = 1, times, probability = 1, fault } = this.rule
     const what = fault.type === 'error' ? fault.errno : fault.type
     const where = `${this.#operations.join(' or ')} of ${path ?? 'any path'}`
     const count = times === undefined ? 'from then on' : times === 1 ? 'once' : `${times} times`
-    const odds = chance < 1 ? `, with probability ${chance}` : ''
+    const odds = probability < 1 ? `, with probability ${probability}` : ''
     return `${what} on ${where}, at call ${nth}, ${count}${odds} (matched ${this.#matchedCount}, fired ${this.#firedCount})`
   }
 }
@@ -129,7 +129,7 @@ function matches(pattern: RegExp, path: string): boolean {
 
 /** A random length in `[0, lengthBytes]`. */
 export function anyPrefix(lengthBytes: number, random: Random): number {
-  return below(random, lengthBytes + 1)
+  return randomBelow(random, lengthBytes + 1)
 }
 
 const faultCheck = is.variant<Fault['type']>('type', {
@@ -137,7 +137,7 @@ const faultCheck = is.variant<Fault['type']>('type', {
   'torn-write': {},
   'short-read': {},
   'flip-bit': {},
-  lie: {},
+  'skip-sync': {},
 })
 export const fileFaultRuleCheck = is.having<FileFaultRule>({
   on: is.anyOf(
@@ -189,6 +189,6 @@ export const fileFaultRuleCheck = is.having<FileFaultRule>({
   path: is.optional(is.anyObject),
   nth: is.optional(is.anyNumber),
   times: is.optional(is.anyNumber),
-  chance: is.optional(is.anyNumber),
+  probability: is.optional(is.anyNumber),
   fault: faultCheck,
 })

@@ -1,9 +1,9 @@
 import {
   assert,
-  below,
   checkArgument,
   checkBytes,
   is,
+  randomBelow,
   type SeededRandom,
   StrataError,
   seededRandom,
@@ -20,7 +20,7 @@ export interface FuzzTarget<T = unknown> {
   /** Decodes an input, or rejects it by throwing one of `expectedErrors`. Any other error is a finding. */
   decode(input: Uint8Array): T
   /** The errors with which the decoder may reject an input. */
-  readonly refusals: readonly (abstract new (
+  readonly expectedErrors: readonly (abstract new (
     ...args: never[]
   ) => Error)[]
   /** Checks the result of an accepted input, e.g. that it round-trips. If this throws, that is a finding. */
@@ -60,8 +60,8 @@ export interface FuzzOptions {
  * Maximum corpus size. Inputs with a new outcome join the corpus for further mutation; at the limit, each replaces a
  * random entry.
  */
-const maxCorpusCount = 4096
-const inputBytesDefault = 2048
+const maxCorpusSize = 4096
+const defaultMaxInputBytes = 2048
 /**
  * Maximum number of tracked outcomes. Without a limit there could be one per input, if decoded property names come from
  * the input.
@@ -93,7 +93,7 @@ export function fuzz<T>(target: FuzzTarget<T>, options: FuzzOptions): FuzzReport
   const corpus = [...target.seeds(random.fork('seeds'))]
   assert(corpus.length > 0, `${target.name} has no seeds`)
   const seedCount = corpus.length
-  const maxBytes = target.maxInputBytes ?? inputBytesDefault
+  const maxBytes = target.maxInputBytes ?? defaultMaxInputBytes
   const outcomes = new Set<string>()
   let acceptedCount = 0
   for (let run = 0; run < options.runCount; run++) {
@@ -108,8 +108,8 @@ export function fuzz<T>(target: FuzzTarget<T>, options: FuzzOptions): FuzzReport
     }
     if (!isNew || outcomes.size === maxOutcomeCount) continue
     outcomes.add(outcome)
-    if (corpus.length < maxCorpusCount) corpus.push(input.slice())
-    else corpus[below(random, maxCorpusCount)] = input.slice()
+    if (corpus.length < maxCorpusSize) corpus.push(input.slice())
+    else corpus[randomBelow(random, maxCorpusSize)] = input.slice()
   }
   return { runCount: options.runCount, acceptedCount, outcomeCount: outcomes.size }
 }
@@ -134,7 +134,7 @@ function decodeOnce<T>(
   try {
     decoded = target.decode(input)
   } catch (error) {
-    if (!target.refusals.some((refusal) => error instanceof refusal))
+    if (!target.expectedErrors.some((errorClass) => error instanceof errorClass))
       throw new FuzzFindingError(target.name, input, error)
     return { outcome: outcomeOf(error as Error), check: undefined }
   }
@@ -175,7 +175,7 @@ function shapeOf(value: unknown, depth: number): string {
 }
 
 function pick<T>(random: SeededRandom, list: readonly T[]): T {
-  return list[below(random, list.length)]!
+  return list[randomBelow(random, list.length)]!
 }
 
 function hexOf(bytes: Uint8Array): string {

@@ -16,7 +16,7 @@ export {
 } from './counting-file-system.ts'
 export { settled } from './event-loop.ts'
 export { type FaultyFileSystem, type FaultyFileSystemOptions, faultyFileSystem } from './faulty-file-system.ts'
-export { type FaultyRpc, type FaultyRpcOptions, faultyRpc, type RpcCallSeen, type RpcFault } from './faulty-rpc.ts'
+export { type FaultyRpc, type FaultyRpcOptions, faultyRpc, type RpcCallInfo, type RpcFault } from './faulty-rpc.ts'
 export type { ArmedFileFault, Fault, FileFaultRule } from './file-fault-rule.ts'
 export {
   FuzzFindingError,
@@ -56,4 +56,4 @@ export {
 } from './simulated-clock.ts'
 export type { Anomaly, AnomalyType, History, HistoryTxn } from './snapshot-history.ts'
 export { snapshotIsolationAnomalies } from './snapshot-isolation.ts'
-export { type TakenTimestamps, timestampViolation } from './timestamp-order.ts'
+export { type TimestampAllocation, timestampViolation } from './timestamp-order.ts'

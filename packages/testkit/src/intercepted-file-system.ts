@@ -147,20 +147,20 @@ class InterceptedFile implements File {
   }
 
   sizeBytes(): Promise<number> {
-    return this.#around('size', {}, () => this.#inner.sizeBytes())
+    return this.#forwardIfOpen('size', {}, () => this.#inner.sizeBytes())
   }
 
   readAt(target: Uint8Array, offset: number): Promise<number> {
-    return this.#around('read', { target, offset }, () => this.#inner.readAt(target, offset))
+    return this.#forwardIfOpen('read', { target, offset }, () => this.#inner.readAt(target, offset))
   }
 
   async writeAt(chunks: readonly Uint8Array[], offset: number, sync?: 'data' | 'all'): Promise<void> {
-    const write = () => this.#around('write', { chunks, offset }, () => this.#inner.writeAt(chunks, offset))
+    const write = () => this.#forwardIfOpen('write', { chunks, offset }, () => this.#inner.writeAt(chunks, offset))
     if (sync === undefined) return write()
     this.#syncedWriteCount++
     try {
       await write()
-      await this.#pass('sync', {}, () => this.#inner.sync(sync))
+      await this.#forward('sync', {}, () => this.#inner.sync(sync))
     } finally {
       this.#syncedWriteCount--
       if (this.#syncedWriteCount === 0) this.#whenSynced?.()
@@ -168,19 +168,19 @@ class InterceptedFile implements File {
   }
 
   append(chunks: readonly Uint8Array[]): Promise<number> {
-    return this.#around('append', { chunks }, () => this.#inner.append(chunks))
+    return this.#forwardIfOpen('append', { chunks }, () => this.#inner.append(chunks))
   }
 
   allocate(offset: number, lengthBytes: number): Promise<void> {
-    return this.#around('allocate', {}, () => this.#inner.allocate(offset, lengthBytes))
+    return this.#forwardIfOpen('allocate', {}, () => this.#inner.allocate(offset, lengthBytes))
   }
 
   truncate(sizeBytes: number): Promise<void> {
-    return this.#around('truncate', {}, () => this.#inner.truncate(sizeBytes))
+    return this.#forwardIfOpen('truncate', {}, () => this.#inner.truncate(sizeBytes))
   }
 
   sync(what: 'data' | 'all'): Promise<void> {
-    return this.#around('sync', {}, () => this.#inner.sync(what))
+    return this.#forwardIfOpen('sync', {}, () => this.#inner.sync(what))
   }
 
   async close(): Promise<void> {
@@ -194,23 +194,23 @@ class InterceptedFile implements File {
         }
       })
     }
-    await this.#pass('close', {}, () => this.#inner.close())
+    await this.#forward('close', {}, () => this.#inner.close())
   }
 
   /** Forwards a call unless this file is closed. The wrapped file may still be open at that point. */
-  #around<T>(
+  #forwardIfOpen<T>(
     operation: FileOperation,
     details: Pick<FileCall, 'target' | 'chunks' | 'offset'>,
     run: () => Promise<T>,
   ): Promise<T> {
     const closed = this.#closing
-    return this.#pass(operation, details, async () => {
+    return this.#forward(operation, details, async () => {
       if (closed) throw new ClosedError(`file ${this.path}`)
       return run()
     })
   }
 
-  #pass<T>(
+  #forward<T>(
     operation: FileOperation,
     details: Pick<FileCall, 'target' | 'chunks' | 'offset'>,
     run: () => Promise<T>,

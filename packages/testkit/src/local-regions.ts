@@ -23,16 +23,16 @@ import {
 import { LocalKv, type LocalKvOptions, localKvOptionsCheck } from './local-kv.ts'
 
 /** Where a region's leader is: on this store, or on another, simulated store. */
-type Place = 'here' | 'elsewhere'
+type LeaderLocation = 'here' | 'elsewhere'
 
 interface LocalRegion {
   region: Region
   term: Term
   /** Index of the newest write. */
   index: LogIndex
-  ledAt: Place
+  leaderLocation: LeaderLocation
   /** True once the region has had a leader on any store. */
-  wasLed: boolean
+  hadLeader: boolean
 }
 
 /**
@@ -49,7 +49,7 @@ export class LocalRegions implements Kv {
   readonly #kv: LocalKv
   readonly #regions = new Map<RegionId, LocalRegion>()
   /** Regions with a leader transfer or merge in progress. */
-  readonly #leaving = new Set<RegionId>()
+  readonly #handingOver = new Set<RegionId>()
   #observers: readonly RegionObserver[] = []
   /** Resolves once the most recently queued step has finished. */
   #last: Promise<unknown> = Promise.resolve()
@@ -72,8 +72,8 @@ export class LocalRegions implements Kv {
    * Registers `observer` and notifies it of the regions that this store leads. Returns a function that unregisters it.
    */
   observe(observer: RegionObserver): () => void {
-    for (const { region, term, ledAt } of this.#regions.values()) {
-      if (ledAt === 'here') observer.onBeginLeading?.(region, term, false)
+    for (const { region, term, leaderLocation } of this.#regions.values()) {
+      if (leaderLocation === 'here') observer.onBecomeLeader?.(region, term, false)
     }
     this.#observers = [...this.#observers, observer]
     return () => {
@@ -91,12 +91,12 @@ export class LocalRegions implements Kv {
 
   /** Transfers the region's leadership to another store. Rejects if an observer rejects. */
   transferAway(regionId: RegionId): Promise<void> {
-    return this.#handOver(regionId, () => this.#depose(regionId))
+    return this.#runHandover(regionId, () => this.#depose(regionId))
   }
 
   /** Starts a leader transfer that the other store never completes. */
-  offerInVain(regionId: RegionId): Promise<void> {
-    return this.#handOver(regionId, () => {})
+  failTransfer(regionId: RegionId): Promise<void> {
+    return this.#runHandover(regionId, () => {})
   }
 
   /** Elects another store without a leader transfer, so observers get no advance notice. */
@@ -107,7 +107,7 @@ export class LocalRegions implements Kv {
   /** Elects this store in place of another. */
   winLeadership(regionId: RegionId): Promise<void> {
     return this.#step(() => {
-      assert(this.#get(regionId).ledAt === 'elsewhere', 'another store must lead the region')
+      assert(this.#get(regionId).leaderLocation === 'elsewhere', 'another store must lead the region')
       this.#elect(regionId)
     })
   }
@@ -119,42 +119,42 @@ export class LocalRegions implements Kv {
   split(regionId: RegionId, splitKey: Uint8Array, ids: SplitIds): Promise<void> {
     return this.#step(() => {
       const parent = this.#get(regionId)
-      const { region, ledAt } = parent
+      const { region, leaderLocation } = parent
       assert(keyInRange(splitKey, region.startKey, region.endKey), 'the split key must be in the region')
       assert(compareBytes(splitKey, region.startKey) > 0, 'the split key must be greater than the start key')
       const epoch = { ...region.epoch, version: region.epoch.version + 1 }
       const peers = region.peers.map((peer, at) => ({ ...peer, id: ids.peerIds[at]! }))
       const created: Region = { ...region, id: ids.regionId, endKey: splitKey, epoch, peers }
       parent.region = { ...region, startKey: splitKey, epoch }
-      this.#add(created, 'elsewhere', ledAt === 'elsewhere')
-      this.#tellChange({ type: 'split', region: parent.region, created: [created] })
-      if (ledAt === 'here') this.#elect(created.id)
+      this.#add(created, 'elsewhere', leaderLocation === 'elsewhere')
+      this.#notifyChange({ type: 'split', region: parent.region, created: [created] })
+      if (leaderLocation === 'here') this.#elect(created.id)
     })
   }
 
   /** Merges the region `sourceId`, which this store leads, into the adjacent region `targetId`. */
   merge(sourceId: RegionId, targetId: RegionId): Promise<void> {
-    return this.#handOver(sourceId, () => {
-      this.#raiseVersion(sourceId)
+    return this.#runHandover(sourceId, () => {
+      this.#bumpVersion(sourceId)
       const { region: source } = this.#get(sourceId)
       const target = this.#get(targetId)
       const { region } = target
-      const isBehind = compareBytes(region.endKey, source.startKey) === 0 && source.startKey.length > 0
-      assert(isBehind || compareBytes(source.endKey, region.startKey) === 0, 'the regions must be adjacent')
-      const range = isBehind ? { endKey: source.endKey } : { startKey: source.startKey }
+      const isRightNeighbor = compareBytes(region.endKey, source.startKey) === 0 && source.startKey.length > 0
+      assert(isRightNeighbor || compareBytes(source.endKey, region.startKey) === 0, 'the regions must be adjacent')
+      const range = isRightNeighbor ? { endKey: source.endKey } : { startKey: source.startKey }
       const version = Math.max(source.epoch.version, region.epoch.version) + 1
-      this.#tell((observer) => observer.onEndLeading?.(source))
+      this.#notify((observer) => observer.onLoseLeadership?.(source))
       this.#regions.delete(sourceId)
       target.region = { ...region, ...range, epoch: { ...region.epoch, version } }
-      this.#tellChange({ type: 'merge', region: target.region, source })
+      this.#notifyChange({ type: 'merge', region: target.region, source })
     })
   }
 
   /** Prepares a merge of the region, and rolls it back. */
-  mergeInVain(sourceId: RegionId): Promise<void> {
-    return this.#handOver(sourceId, () => {
-      this.#raiseVersion(sourceId)
-      this.#raiseVersion(sourceId)
+  failMerge(sourceId: RegionId): Promise<void> {
+    return this.#runHandover(sourceId, () => {
+      this.#bumpVersion(sourceId)
+      this.#bumpVersion(sourceId)
     })
   }
 
@@ -164,15 +164,15 @@ export class LocalRegions implements Kv {
   restore(regionId: RegionId, changes: readonly Modify[]): Promise<void> {
     return this.#step(async () => {
       const restored = this.#get(regionId)
-      assert(restored.ledAt === 'elsewhere', 'a leader cannot receive a Raft snapshot')
+      assert(restored.leaderLocation === 'elsewhere', 'a leader cannot receive a Raft snapshot')
       await this.#kv.write({ regionId }, changes)
       restored.index++
-      this.#tellChange({ type: 'snapshot', region: restored.region })
+      this.#notifyChange({ type: 'snapshot', region: restored.region })
     })
   }
 
-  #snapshot(context: KvContext, place: Place): KvSnapshot {
-    const { term } = this.#admit(context, place)
+  #snapshot(context: KvContext, location: LeaderLocation): KvSnapshot {
+    const { term } = this.#admit(context, location)
     return { ...this.#kv.snapshot({ ...context, term: 0 }), term }
   }
 
@@ -180,26 +180,26 @@ export class LocalRegions implements Kv {
     context: KvContext,
     changes: readonly Modify[],
     onStage: ((stage: WriteStage) => void) | undefined,
-    place: Place,
+    location: LeaderLocation,
   ): Promise<void> {
     // A request without an epoch targets the region as it is now, not as it will be when the write executes.
     const epoch = context.epoch ?? this.#regions.get(context.regionId)?.region.epoch
     return this.#step(async () => {
-      const written = this.#admit(context, place)
+      const written = this.#admit(context, location)
       await this.#kv.write({ ...context, ...(epoch && { epoch }), term: 0 }, changes, onStage)
       written.index++
       const { region, index, term } = written
-      this.#tell((observer) => observer.onWrite?.(region, { index, term, changes }))
+      this.#notify((observer) => observer.onWrite?.(region, { index, term, changes }))
     })
   }
 
-  #admit({ regionId, term }: KvContext, place: Place): LocalRegion {
-    const asked = this.#regions.get(regionId)
-    if (asked === undefined) throw new RegionNotFoundError(regionId)
-    if (asked.ledAt !== place) throw new NotLeaderError(regionId, undefined)
+  #admit({ regionId, term }: KvContext, location: LeaderLocation): LocalRegion {
+    const target = this.#regions.get(regionId)
+    if (target === undefined) throw new RegionNotFoundError(regionId)
+    if (target.leaderLocation !== location) throw new NotLeaderError(regionId, undefined)
     // One term behind is accepted: see KvContext.
-    if (term !== undefined && term !== 0 && asked.term > term + 1) throw new StaleCommandError()
-    return asked
+    if (term !== undefined && term !== 0 && target.term > term + 1) throw new StaleCommandError()
+    return target
   }
 
   /** Runs `change` after all previously queued steps. */
@@ -209,54 +209,55 @@ export class LocalRegions implements Kv {
     return done
   }
 
-  async #handOver(regionId: RegionId, giveAway: () => void): Promise<void> {
+  async #runHandover(regionId: RegionId, complete: () => void): Promise<void> {
     const { region, term } = this.#admit({ regionId }, 'here')
-    assert(!this.#leaving.has(regionId), 'only one handover per region may be in progress')
-    this.#leaving.add(regionId)
+    assert(!this.#handingOver.has(regionId), 'only one handover per region may be in progress')
+    this.#handingOver.add(regionId)
     // Rejected if the region is re-elected before the write executes. A real leader would have appended it by then,
     // ahead of the next leader's entries.
     const write = (changes: readonly Modify[]) => this.write({ regionId, term }, changes)
     try {
-      await Promise.all(this.#observers.map(async (observer) => observer.beforeHandOver?.(region, write)))
+      await Promise.all(this.#observers.map(async (observer) => observer.beforeHandover?.(region, write)))
       await this.#step(() => {
         // The leadership may have been lost, and won again, while the observers prepared.
         if (this.#admit({ regionId }, 'here').term !== term) throw new NotLeaderError(regionId, undefined)
-        giveAway()
+        complete()
       })
     } finally {
-      this.#leaving.delete(regionId)
+      this.#handingOver.delete(regionId)
       const left = this.#regions.get(regionId)
-      if (left?.ledAt === 'here' && left.term === term) this.#tell((observer) => observer.onHandOverEnd?.(left.region))
+      if (left?.leaderLocation === 'here' && left.term === term)
+        this.#notify((observer) => observer.onHandoverAborted?.(left.region))
     }
   }
 
   #depose(regionId: RegionId): void {
     const deposed = this.#get(regionId)
-    assert(deposed.ledAt === 'here', 'this store must lead the region')
-    deposed.ledAt = 'elsewhere'
+    assert(deposed.leaderLocation === 'here', 'this store must lead the region')
+    deposed.leaderLocation = 'elsewhere'
     deposed.term++
-    this.#tell((observer) => observer.onEndLeading?.(deposed.region))
+    this.#notify((observer) => observer.onLoseLeadership?.(deposed.region))
   }
 
   #elect(regionId: RegionId): void {
     const elected = this.#get(regionId)
-    const isFirst = !elected.wasLed
-    elected.ledAt = 'here'
-    elected.wasLed = true
+    const isFirst = !elected.hadLeader
+    elected.leaderLocation = 'here'
+    elected.hadLeader = true
     elected.term++
-    this.#tell((observer) => observer.onBeginLeading?.(elected.region, elected.term, isFirst))
+    this.#notify((observer) => observer.onBecomeLeader?.(elected.region, elected.term, isFirst))
   }
 
   /** Simulates preparing or rolling back a merge of the region. */
-  #raiseVersion(regionId: RegionId): void {
-    const raised = this.#get(regionId)
-    const { confVer, version } = raised.region.epoch
-    raised.region = { ...raised.region, epoch: { confVer, version: version + 1 } }
-    this.#tellChange({ type: 'epoch', region: raised.region })
+  #bumpVersion(regionId: RegionId): void {
+    const bumped = this.#get(regionId)
+    const { confVer, version } = bumped.region.epoch
+    bumped.region = { ...bumped.region, epoch: { confVer, version: version + 1 } }
+    this.#notifyChange({ type: 'epoch', region: bumped.region })
   }
 
-  #add(region: Region, ledAt: Place, wasLed = true): void {
-    this.#regions.set(region.id, { region, term: this.#kv.term, index: 0, ledAt, wasLed })
+  #add(region: Region, leaderLocation: LeaderLocation, hadLeader = true): void {
+    this.#regions.set(region.id, { region, term: this.#kv.term, index: 0, leaderLocation, hadLeader })
   }
 
   #get(regionId: RegionId): LocalRegion {
@@ -265,12 +266,12 @@ export class LocalRegions implements Kv {
     return found
   }
 
-  #tellChange(change: RegionChange): void {
+  #notifyChange(change: RegionChange): void {
     this.#kv.regions = [...this.#regions.values()].map(({ region }) => region)
-    this.#tell((observer) => observer.onRegionChange?.(change))
+    this.#notify((observer) => observer.onRegionChange?.(change))
   }
 
-  #tell(call: (observer: RegionObserver) => void): void {
+  #notify(call: (observer: RegionObserver) => void): void {
     for (const observer of this.#observers) call(observer)
   }
 }

@@ -1,9 +1,9 @@
-import { below, checkArgument, checkBytes, is, type Random } from '@stratakv/core'
+import { checkArgument, checkBytes, is, type Random, randomBelow } from '@stratakv/core'
 
 /** Byte values at which decoders of lengths, counters and types often fail. */
-const strikingBytes = Uint8Array.of(0x00, 0x01, 0x7f, 0x80, 0xfe, 0xff)
+const interestingBytes = Uint8Array.of(0x00, 0x01, 0x7f, 0x80, 0xfe, 0xff)
 /** Numbers at which decoders often fail: varints of 2^32 - 1, 2^53, 2^63, 2^64 - 1 and one that is too long; then lengths of fixed size. */
-const strikingRuns: readonly Uint8Array[] = [
+const interestingSequences: readonly Uint8Array[] = [
   Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x0f),
   Uint8Array.of(0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x10),
   Uint8Array.of(0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x01),
@@ -25,47 +25,47 @@ export function mutate(random: Random, input: Uint8Array, other: Uint8Array, max
   checkArgument('maxBytes', maxBytes, is.anyNumber)
   let bytes: Uint8Array = input.slice(0, maxBytes)
   // Usually one or two mutations, because a decoder stops at the first one that it rejects.
-  const changeCount = 1 + (below(random, 4) === 0 ? below(random, 8) : below(random, 2))
+  const changeCount = 1 + (randomBelow(random, 4) === 0 ? randomBelow(random, 8) : randomBelow(random, 2))
   for (let change = 0; change < changeCount; change++) bytes = changeOnce(random, bytes, other)
   return bytes.length > maxBytes ? bytes.subarray(0, maxBytes) : bytes
 }
 
 function changeOnce(random: Random, bytes: Uint8Array, other: Uint8Array): Uint8Array {
   const { length } = bytes
-  if (length === 0) return other.slice(0, 1 + below(random, Math.max(1, other.length)))
-  const at = below(random, length)
-  switch (below(random, 10)) {
+  if (length === 0) return other.slice(0, 1 + randomBelow(random, Math.max(1, other.length)))
+  const at = randomBelow(random, length)
+  switch (randomBelow(random, 10)) {
     case 0:
     case 1:
-      bytes[at]! ^= 1 << below(random, 8)
+      bytes[at]! ^= 1 << randomBelow(random, 8)
       return bytes
     case 2:
       bytes[at] = random.uint32() & 0xff
       return bytes
     case 3:
-      bytes[at] = strikingBytes[below(random, strikingBytes.length)]!
+      bytes[at] = interestingBytes[randomBelow(random, interestingBytes.length)]!
       return bytes
     case 4:
       // A length that is off by one.
-      bytes[at] = bytes[at]! + (below(random, 2) === 0 ? 1 : -1)
+      bytes[at] = bytes[at]! + (randomBelow(random, 2) === 0 ? 1 : -1)
       return bytes
     case 5: {
-      const run = strikingRuns[below(random, strikingRuns.length)]!
-      return below(random, 2) === 0 ? spliced(bytes, at, at, run) : spliced(bytes, at, at + run.length, run)
+      const run = interestingSequences[randomBelow(random, interestingSequences.length)]!
+      return randomBelow(random, 2) === 0 ? spliced(bytes, at, at, run) : spliced(bytes, at, at + run.length, run)
     }
     case 6:
       return bytes.subarray(0, at)
     case 7:
-      return spliced(bytes, at, at + 1 + below(random, Math.min(16, length - at)), bytes.subarray(0, 0))
+      return spliced(bytes, at, at + 1 + randomBelow(random, Math.min(16, length - at)), bytes.subarray(0, 0))
     case 8: {
-      const from = below(random, length)
-      return spliced(bytes, at, at, bytes.slice(from, from + 1 + below(random, Math.min(64, length - from))))
+      const from = randomBelow(random, length)
+      return spliced(bytes, at, at, bytes.slice(from, from + 1 + randomBelow(random, Math.min(64, length - from))))
     }
     default: {
       if (other.length === 0) return bytes.subarray(0, at)
-      const from = below(random, other.length)
-      const piece = other.subarray(from, from + 1 + below(random, other.length - from))
-      return spliced(bytes, at, below(random, 2) === 0 ? at : at + piece.length, piece)
+      const from = randomBelow(random, other.length)
+      const piece = other.subarray(from, from + 1 + randomBelow(random, other.length - from))
+      return spliced(bytes, at, randomBelow(random, 2) === 0 ? at : at + piece.length, piece)
     }
   }
 }

@@ -4,7 +4,7 @@ import {
   equalBytes,
   is,
   keyInRange,
-  type LockedInMemory,
+  type MemoryLockEntry,
   type MemoryLocks,
 } from '@stratakv/core'
 
@@ -19,7 +19,7 @@ const plainMemoryLocksOptionsCheck = is.options<PlainMemoryLocksOptions>({ maxLo
 export function plainMemoryLocks(options: PlainMemoryLocksOptions = {}): MemoryLocks {
   checkArgument('options', options, plainMemoryLocksOptionsCheck)
   const maxLockCount = options.maxLockCount ?? Number.POSITIVE_INFINITY
-  let held: readonly LockedInMemory[] = []
+  let held: readonly MemoryLockEntry[] = []
   const without = (keys: readonly Uint8Array[]) => held.filter((each) => !keys.some((key) => equalBytes(key, each.key)))
   return {
     supports: { holds: true },
@@ -27,7 +27,7 @@ export function plainMemoryLocks(options: PlainMemoryLocksOptions = {}): MemoryL
     scan: (start, end, limit) => held.filter(({ key }) => keyInRange(key, start, end)).slice(0, limit),
     acquire(locks) {
       const next = [...without(locks.map(({ key }) => key)), ...structuredClone(locks)]
-      if (next.length > maxLockCount) return 'refused'
+      if (next.length > maxLockCount) return 'rejected'
       held = next.sort((left, right) => compareBytes(left.key, right.key))
       return 'acquired'
     },

@@ -99,12 +99,12 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
    * Fires the timers that are due by `target`, one at a time, while `shouldContinue` returns true. Then moves the clock
    * to `target`.
    */
-  async function move(target: number, goOn: () => boolean): Promise<void> {
+  async function move(target: number, shouldContinue: () => boolean): Promise<void> {
     assert(!moving, 'a simulated clock must not be advanced concurrently')
     moving = true
     try {
       await settled()
-      while (goOn()) {
+      while (shouldContinue()) {
         const next = timers[0]
         if (next === undefined || next.firesAt > target) {
           now = Math.max(now, target)

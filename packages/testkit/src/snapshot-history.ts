@@ -1,7 +1,7 @@
 import { is, type Timestamp } from '@stratakv/core'
 
 /**
- * A transaction as its client saw it. The value of each key is a list, and each write appends the id of its transaction. So a list tells
+ * A transaction as its client saw it. The value of each key is a list, and each write appends the id of its transaction. So a list shows
  * which transactions wrote the key, and in which order. Anomalies can be found from the lists alone, without knowing when each transaction
  * ran (Kingsbury and Alvaro, "Elle", section 4).
  */

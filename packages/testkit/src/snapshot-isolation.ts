@@ -11,27 +11,27 @@ import { type Anomaly, type History, type HistoryTxn, historyCheck } from './sna
  */
 export function snapshotIsolationAnomalies(history: History): Anomaly[] {
   checkArgument('history', history, historyCheck)
-  const judged = new Judged(history)
+  const analysis = new Analysis(history)
   const anomalies = [
-    ...garbage(judged),
-    ...abortedReads(judged),
-    ...intermediateReads(judged),
-    ...incompatibleOrders(judged),
-    ...lostWrites(judged),
-    ...lostUpdates(judged),
-    ...partialReads(judged),
-    ...timestampFaults(judged),
-    ...wrongSnapshots(judged),
+    ...garbageReads(analysis),
+    ...abortedReads(analysis),
+    ...intermediateReads(analysis),
+    ...incompatibleOrders(analysis),
+    ...lostWrites(analysis),
+    ...lostUpdates(analysis),
+    ...partialReads(analysis),
+    ...timestampFaults(analysis),
+    ...wrongSnapshots(analysis),
   ]
   // Dependencies, and so cycles, are defined only if the lists of each key agree.
   if (!anomalies.some(({ type }) => type === 'garbage-read' || type === 'incompatible-order')) {
-    anomalies.push(...new DependencyGraph(judged.effective, judged.orders).anomalies())
+    anomalies.push(...new DependencyGraph(analysis.effective, analysis.orders).anomalies())
   }
   return anomalies
 }
 
 /** A history, and what the checks below derive from it. */
-class Judged {
+class Analysis {
   readonly history: History
   readonly byId: ReadonlyMap<number, HistoryTxn>
   /** The longest list of each key, which determines the order of its writers. */
@@ -71,7 +71,7 @@ function readerIds({ reader }: SeenList): number[] {
   return reader === undefined ? [] : [reader.id]
 }
 
-function* garbage({ history, byId }: Judged): Iterable<Anomaly> {
+function* garbageReads({ history, byId }: Analysis): Iterable<Anomaly> {
   for (const seen of allLists(history)) {
     const { key, list } = seen
     const excess = list.find((id) => countOf(list, id) > (byId.get(id)?.appends.get(key) ?? Number.POSITIVE_INFINITY))
@@ -85,12 +85,17 @@ function* garbage({ history, byId }: Judged): Iterable<Anomaly> {
   }
 }
 
-function* intermediateReads({ history, byId }: Judged): Iterable<Anomaly> {
+function* intermediateReads({ history, byId }: Analysis): Iterable<Anomaly> {
   for (const seen of allLists(history)) {
     const { key, list } = seen
-    const cut = list.find((id) => countOf(list, id) < (byId.get(id)?.appends.get(key) ?? 0))
-    if (cut === undefined) continue
-    yield { type: 'intermediate-read', txns: [cut, ...readerIds(seen)], key, detail: `only some writes of ${cut} are visible` }
+    const partial = list.find((id) => countOf(list, id) < (byId.get(id)?.appends.get(key) ?? 0))
+    if (partial === undefined) continue
+    yield {
+      type: 'intermediate-read',
+      txns: [partial, ...readerIds(seen)],
+      key,
+      detail: `only some writes of ${partial} are visible`,
+    }
   }
 }
 
@@ -98,7 +103,7 @@ function countOf(list: readonly number[], id: number): number {
   return list.reduce((count, other) => (other === id ? count + 1 : count), 0)
 }
 
-function* abortedReads({ history, byId }: Judged): Iterable<Anomaly> {
+function* abortedReads({ history, byId }: Analysis): Iterable<Anomaly> {
   for (const seen of allLists(history)) {
     const { key, list } = seen
     const aborted = list.find((id) => byId.get(id)?.outcome === 'aborted')
@@ -107,7 +112,7 @@ function* abortedReads({ history, byId }: Judged): Iterable<Anomaly> {
   }
 }
 
-function* incompatibleOrders({ history, orders }: Judged): Iterable<Anomaly> {
+function* incompatibleOrders({ history, orders }: Analysis): Iterable<Anomaly> {
   for (const seen of allLists(history)) {
     const { key, list } = seen
     const order = orders.get(key)!
@@ -118,7 +123,7 @@ function* incompatibleOrders({ history, orders }: Judged): Iterable<Anomaly> {
   }
 }
 
-function* lostWrites({ history }: Judged): Iterable<Anomaly> {
+function* lostWrites({ history }: Analysis): Iterable<Anomaly> {
   for (const { id, outcome, appends } of history.txns) {
     if (outcome !== 'committed') continue
     for (const key of appends.keys()) {
@@ -128,7 +133,7 @@ function* lostWrites({ history }: Judged): Iterable<Anomaly> {
   }
 }
 
-function* lostUpdates({ effective }: Judged): Iterable<Anomaly> {
+function* lostUpdates({ effective }: Analysis): Iterable<Anomaly> {
   const firstReaders = new Map<string, number>()
   for (const { id, reads, appends } of effective) {
     for (const key of appends.keys()) {
@@ -149,7 +154,7 @@ function* lostUpdates({ effective }: Judged): Iterable<Anomaly> {
 }
 
 /** Finds readers that saw a transaction's write to one key but not its write to another. */
-function* partialReads({ effective, byId }: Judged): Iterable<Anomaly> {
+function* partialReads({ effective, byId }: Analysis): Iterable<Anomaly> {
   for (const reader of effective) {
     const seen = new Set([...reader.reads.values()].flat())
     for (const id of seen) {
@@ -157,12 +162,17 @@ function* partialReads({ effective, byId }: Judged): Iterable<Anomaly> {
         (key) => reader.reads.get(key)?.includes(id) === false,
       )
       if (missed === undefined) continue
-      yield { type: 'partial-read', txns: [id, reader.id], key: missed, detail: `${id} is visible on another key but not on this one` }
+      yield {
+        type: 'partial-read',
+        txns: [id, reader.id],
+        key: missed,
+        detail: `${id} is visible on another key but not on this one`,
+      }
     }
   }
 }
 
-function* timestampFaults({ effective, byId, orders }: Judged): Iterable<Anomaly> {
+function* timestampFaults({ effective, byId, orders }: Analysis): Iterable<Anomaly> {
   for (const { id, startTs, commitTs } of effective) {
     if (commitTs === undefined || commitTs > startTs) continue
     yield { type: 'wrong-timestamp', txns: [id], detail: `committed at ${commitTs}, started at ${startTs}` }
@@ -183,7 +193,7 @@ function* timestampFaults({ effective, byId, orders }: Judged): Iterable<Anomaly
 }
 
 /** A reader must see exactly the writes that were committed up to its start timestamp, as far as their commit timestamps are known. */
-function* wrongSnapshots({ history, byId, orders }: Judged): Iterable<Anomaly> {
+function* wrongSnapshots({ history, byId, orders }: Analysis): Iterable<Anomaly> {
   for (const reader of history.txns) {
     for (const [key, list] of reader.reads) {
       const seen = new Set(list)

@@ -1,7 +1,7 @@
 import { checkArgument, is, type Timestamp } from '@stratakv/core'
 
 /** A completed TSO request, as seen by its caller. */
-export interface TakenTimestamps {
+export interface TimestampAllocation {
   /**
    * When the request was sent and when its response arrived. All times in a history must be distinct and increasing.
    */
@@ -12,24 +12,24 @@ export interface TakenTimestamps {
   readonly count: number
 }
 
-const takenTimestampsCheck = is.having<TakenTimestamps>({
+const timestampAllocationCheck = is.having<TimestampAllocation>({
   invokedAt: is.anyNumber,
   returnedAt: is.anyNumber,
   last: is.bigint,
   count: is.anyNumber,
 })
-const takenCheck = is.arrayOf(takenTimestampsCheck)
+const allocationsCheck = is.arrayOf(timestampAllocationCheck)
 
 /**
  * Checks PD's TSO guarantee: no timestamp is allocated twice, and a request that starts after another has completed
  * gets greater timestamps, across all clients and PD members. Returns a description of the first violation, or
  * `undefined` if there is none.
  */
-export function timestampViolation(taken: readonly TakenTimestamps[]): string | undefined {
-  checkArgument('taken', taken, takenCheck)
-  const byReturn = [...taken].sort((left, right) => left.returnedAt - right.returnedAt)
-  const byInvocation = [...taken].sort((left, right) => left.invokedAt - right.invokedAt)
-  let greatest: TakenTimestamps | undefined
+export function timestampViolation(allocations: readonly TimestampAllocation[]): string | undefined {
+  checkArgument('allocations', allocations, allocationsCheck)
+  const byReturn = [...allocations].sort((left, right) => left.returnedAt - right.returnedAt)
+  const byInvocation = [...allocations].sort((left, right) => left.invokedAt - right.invokedAt)
+  let greatest: TimestampAllocation | undefined
   let at = 0
   for (const request of byInvocation) {
     for (; at < byReturn.length && byReturn[at]!.returnedAt < request.invokedAt; at++) {
@@ -39,7 +39,7 @@ export function timestampViolation(taken: readonly TakenTimestamps[]): string | 
       return `timestamp ${firstOf(request)} was requested at ${request.invokedAt}, after ${greatest.last} had been allocated at ${greatest.returnedAt}`
     }
   }
-  const byValue = [...taken].sort((left, right) => (left.last < right.last ? -1 : 1))
+  const byValue = [...allocations].sort((left, right) => (left.last < right.last ? -1 : 1))
   for (let next = 1; next < byValue.length; next++) {
     if (firstOf(byValue[next]!) <= byValue[next - 1]!.last)
       return `timestamp ${byValue[next - 1]!.last} was allocated twice`
@@ -47,6 +47,6 @@ export function timestampViolation(taken: readonly TakenTimestamps[]): string | 
   return undefined
 }
 
-function firstOf({ last, count }: TakenTimestamps): Timestamp {
+function firstOf({ last, count }: TimestampAllocation): Timestamp {
   return last - BigInt(count - 1)
 }

@@ -5,8 +5,8 @@ import { expect, it } from 'vitest'
 const memoryDisk = () => createMemoryDisk({ random: seededRandom(1) })
 
 function line(event: FileEvent): string {
-  if (event.moment === 'note') return `note ${event.text}`
-  return `${event.operation} ${event.moment}${event.byteCount > 0 ? ` ${event.byteCount}` : ''}`
+  if (event.phase === 'note') return `note ${event.text}`
+  return `${event.operation} ${event.phase}${event.byteCount > 0 ? ` ${event.byteCount}` : ''}`
 }
 
 it('logs syncs and notes in order', async () => {
@@ -41,9 +41,9 @@ it('counts successful calls and transferred bytes', async () => {
 })
 
 it('drops the oldest entries of a log that is full', async () => {
-  const fs = countingFileSystem(memoryDisk(), { maxLogCount: 10 })
+  const fs = countingFileSystem(memoryDisk(), { maxLogEntries: 10 })
   for (let index = 0; index < 1_000; index++) fs.note(String(index))
   expect(fs.log.length).toBeLessThan(20)
   expect(fs.log.length).toBeGreaterThanOrEqual(10)
-  expect(fs.log.at(-1)).toEqual({ moment: 'note', text: '999' })
+  expect(fs.log.at(-1)).toEqual({ phase: 'note', text: '999' })
 })

@@ -66,7 +66,7 @@ describe('a rule', () => {
 
   it('fires with a probability, deterministically for a seed', async () => {
     const run = async (seed: number) => {
-      const { fs } = faulty(seed, { on: 'stat', chance: 0.5, fault: eio })
+      const { fs } = faulty(seed, { on: 'stat', probability: 0.5, fault: eio })
       const outcomes: unknown[] = []
       for (let call = 0; call < 40; call++) outcomes.push(await outcome(fs.stat('/')))
       return outcomes.join()
@@ -90,11 +90,11 @@ describe('a rule', () => {
     const wrong: FileFaultRule[] = [
       { on: 'read', fault: { type: 'torn-write' } },
       { on: ['read', 'write'], fault: { type: 'short-read' } },
-      { on: 'write', fault: { type: 'lie' } },
+      { on: 'write', fault: { type: 'skip-sync' } },
       { on: [], fault: eio },
       { on: 'read', nth: 0, fault: eio },
       { on: 'read', times: 0, fault: eio },
-      { on: 'read', chance: 0, fault: eio },
+      { on: 'read', probability: 0, fault: eio },
     ]
     for (const rule of wrong) expect(() => faulty(1, rule)).toThrow(AssertionError)
   })
@@ -199,7 +199,7 @@ describe('a sync', () => {
     const { fs, disk } = faulty(1)
     const file = await fs.open('/a', 'create')
     await fs.syncDirectory('/')
-    fs.arm({ on: 'sync', fault: { type: 'lie' } })
+    fs.arm({ on: 'sync', fault: { type: 'skip-sync' } })
     await file.append([Uint8Array.of(1)])
     await file.sync('data')
     expect(disk.syncs.fileCount).toBe(0)

@@ -2,22 +2,22 @@ import { StrataError } from '@stratakv/core'
 import { type FuzzFindingError, type FuzzTarget, fuzz, tryInput } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 
-class RefusedError extends StrataError {
-  readonly code = 'TEST_REFUSED'
+class RejectedError extends StrataError {
+  readonly code = 'TEST_REJECTED'
 }
 
 /** A decoder for length-prefixed bytes, with a bug that the test chooses. */
 function target(flaw: 'none' | 'wrong-class' | 'loses-a-byte'): FuzzTarget<Uint8Array> {
   return {
     name: `test/${flaw}`,
-    refusals: [RefusedError],
+    expectedErrors: [RejectedError],
     seeds: () => [Uint8Array.of(3, 1, 2, 3), Uint8Array.of(0)],
     decode(input) {
       const length = input[0]
       if (length === undefined || input.length - 1 < length) {
         throw flaw === 'wrong-class' && length === 0xff
           ? new RangeError('out of bounds')
-          : new RefusedError('cut short')
+          : new RejectedError('cut short')
       }
       return input.subarray(1, 1 + length - (flaw === 'loses-a-byte' && length === 7 ? 1 : 0))
     },

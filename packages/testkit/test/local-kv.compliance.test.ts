@@ -50,13 +50,13 @@ for (const [name, region] of Object.entries(regions)) {
         async create() {
           const engine = createMemoryEngine()
           const open = () => new LocalKv({ engine, storeId: 1, regions: [region], maxEntryBytes })
-          let mend = () => {}
+          let restore = () => {}
           const faults = {
             failAt(step: string) {
-              mend = failWrites(engine, step)
+              restore = failWrites(engine, step)
             },
             async reopen() {
-              mend()
+              restore()
               return open()
             },
           }

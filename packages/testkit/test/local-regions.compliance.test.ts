@@ -40,7 +40,7 @@ describe('LocalRegions', () => {
         pass: settled,
         settle: (promise) => promise,
         transferAway: (id) => regions.transferAway(id),
-        offerInVain: (id) => regions.offerInVain(id),
+        failTransfer: (id) => regions.failTransfer(id),
         winLeadership: (id) => regions.winLeadership(id),
         split: (id, splitKey) => regions.split(id, splitKey, { regionId: nextId++, peerIds: [nextId++] }),
         merge: (source, target) => regions.merge(source, target),

@@ -23,7 +23,7 @@ describe('a scenario file', () => {
   it('reports the line of a syntax error', () => {
     expect(() => parseScenarioFile('add\nno rule\n')).toThrow(ScenarioSyntaxError)
     expect(() => parseScenarioFile('\n\nadd (\n----\n')).toThrow(/line 3/)
-    expect(() => parseScenarioFile('add\n----\n----\nno end\n')).toThrow(/no end/)
+    expect(() => parseScenarioFile('add\n----\n----\nno end\n')).toThrow(/unterminated output/)
   })
 
   it('runs until the first command whose output differs', async () => {

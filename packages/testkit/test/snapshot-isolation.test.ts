@@ -170,8 +170,8 @@ describe('what it forbids', () => {
   })
 
   it('garbage: an ID that no transaction wrote, and a duplicated one', () => {
-    const nobody = history({ x: [7] }, { id: 1, commit: 11, reads: { x: [] } })
-    expect(typesIn(nobody)).toEqual(['garbage-read'])
+    const unwritten = history({ x: [7] }, { id: 1, commit: 11, reads: { x: [] } })
+    expect(typesIn(unwritten)).toEqual(['garbage-read'])
     const twice = history({ x: [1, 1] }, { id: 1, commit: 11, appends: ['x'] })
     expect(typesIn(twice)).toEqual(['garbage-read'])
   })

@@ -1,11 +1,11 @@
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import { seededRandom } from '../src/index.ts'
 import { strongComponents } from '../src/strong-components.ts'
 
-function reachable(from: number, followers: ReadonlyMap<number, readonly number[]>): Set<number> {
+function reachable(from: number, successors: ReadonlyMap<number, readonly number[]>): Set<number> {
   const found = new Set([from])
-  for (const node of found) for (const next of followers.get(node)!) found.add(next)
+  for (const node of found) for (const next of successors.get(node)!) found.add(next)
   return found
 }
 
@@ -13,18 +13,18 @@ describe('strong components', () => {
   it('join two nodes exactly when each can be reached from the other', () => {
     const random = seededRandom(1)
     for (let round = 0; round < 300; round++) {
-      const count = 1 + below(random, 12)
-      const followers = new Map(
+      const count = 1 + randomBelow(random, 12)
+      const successors = new Map(
         Array.from({ length: count }, (_, node) => [
           node,
-          Array.from({ length: below(random, 4) }, () => below(random, count)),
+          Array.from({ length: randomBelow(random, 4) }, () => randomBelow(random, count)),
         ]),
       )
-      const components = strongComponents(followers)
-      for (const left of followers.keys()) {
-        for (const right of followers.keys()) {
-          const isMutual = reachable(left, followers).has(right) && reachable(right, followers).has(left)
-          expect(components.get(left) === components.get(right), JSON.stringify([...followers])).toBe(isMutual)
+      const components = strongComponents(successors)
+      for (const left of successors.keys()) {
+        for (const right of successors.keys()) {
+          const isMutual = reachable(left, successors).has(right) && reachable(right, successors).has(left)
+          expect(components.get(left) === components.get(right), JSON.stringify([...successors])).toBe(isMutual)
         }
       }
     }
@@ -32,7 +32,7 @@ describe('strong components', () => {
 
   it('handle long chains', () => {
     const count = 200_000
-    const followers = new Map(Array.from({ length: count }, (_, node) => [node, [(node + 1) % count]]))
-    expect(new Set(strongComponents(followers).values()).size).toBe(1)
+    const successors = new Map(Array.from({ length: count }, (_, node) => [node, [(node + 1) % count]]))
+    expect(new Set(strongComponents(successors).values()).size).toBe(1)
   })
 })

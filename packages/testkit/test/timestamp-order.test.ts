@@ -1,7 +1,7 @@
-import { type TakenTimestamps, timestampViolation } from '@stratakv/testkit'
+import { type TimestampAllocation, timestampViolation } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 
-const taken = (invokedAt: number, returnedAt: number, last: bigint, count = 1): TakenTimestamps => ({
+const taken = (invokedAt: number, returnedAt: number, last: bigint, count = 1): TimestampAllocation => ({
   invokedAt,
   returnedAt,
   last,

@@ -14,7 +14,7 @@ export class ChangeReplay {
   /** All changes of each key. */
   readonly history = new Map<string, string[]>()
   /** Descriptions of the violations found in the stream itself. */
-  readonly broken: string[] = []
+  readonly violations: string[] = []
   readonly #keys: FollowedKeys
   #checkpoint: Timestamp
   #batches: AsyncIterator<ChangeBatch> | undefined
@@ -45,19 +45,21 @@ export class ChangeReplay {
     for (const { key, value, timestamp } of changes) {
       const name = textOf(key)
       if (timestamp <= this.#checkpoint)
-        this.broken.push(`a change of ${name} at ${timestamp} arrived after the checkpoint ${this.#checkpoint}`)
-      else if (timestamp < last) this.broken.push(`a change of ${name} at ${timestamp} arrived after one at ${last}`)
+        this.violations.push(`a change of ${name} at ${timestamp} arrived after the checkpoint ${this.#checkpoint}`)
+      else if (timestamp < last)
+        this.violations.push(`a change of ${name} at ${timestamp} arrived after one at ${last}`)
       last = timestamp
       this.history.set(name, [...(this.history.get(name) ?? []), describeChange(timestamp, value)])
       if (value === undefined) this.values.delete(name)
       else this.values.set(name, textOf(value))
     }
-    if (checkpoint < last) this.broken.push(`the checkpoint ${checkpoint} is lower than a change before it, at ${last}`)
+    if (checkpoint < last)
+      this.violations.push(`the checkpoint ${checkpoint} is lower than a change before it, at ${last}`)
     this.#checkpoint = checkpoint
   }
 
   /** Closes the stream. The next call of `next` opens another at the checkpoint, as a restarted application would. */
-  async leave(): Promise<void> {
+  async disconnect(): Promise<void> {
     const batches = this.#batches
     this.#batches = undefined
     await batches?.return?.()
@@ -71,11 +73,12 @@ export class ChangeReplay {
       .map(({ commitTs, value }) => describeChange(commitTs, value))
     for (const change of committed) {
       const count = delivered.filter((each) => each === change).length
-      if (count !== 1) this.broken.push(`the feed delivered a commit of ${key} ${count} times: ${change.slice(0, 40)}`)
+      if (count !== 1)
+        this.violations.push(`the feed delivered a commit of ${key} ${count} times: ${change.slice(0, 40)}`)
     }
     for (const change of delivered) {
       if (!committed.includes(change))
-        this.broken.push(`the feed delivered a change of ${key} that is not stored: ${change.slice(0, 40)}`)
+        this.violations.push(`the feed delivered a change of ${key} that is not stored: ${change.slice(0, 40)}`)
     }
   }
 
@@ -85,8 +88,10 @@ export class ChangeReplay {
     return [...keys]
       .filter((key) => stored.get(key) !== this.values.get(key))
       .map((key) => {
-        const [told, found] = [this.values.get(key), stored.get(key)].map((value) => value?.slice(0, 20) ?? 'nothing')
-        return `at ${this.#checkpoint} the changes of ${key} end with ${told}, but the store has ${found}`
+        const [replayed, found] = [this.values.get(key), stored.get(key)].map(
+          (value) => value?.slice(0, 20) ?? 'nothing',
+        )
+        return `at ${this.#checkpoint} the changes of ${key} end with ${replayed}, but the store has ${found}`
       })
   }
 }

@@ -4,7 +4,7 @@ import type { SimulatedCluster } from '../world/simulated-cluster.ts'
  * Describes a store that still has pending write commands; `undefined` if none has. Clients time out, so they do not
  * reveal a command that never finishes and holds its latches forever.
  */
-export async function unendedCommands(cluster: SimulatedCluster): Promise<string | undefined> {
+export async function findStuckCommands(cluster: SimulatedCluster): Promise<string | undefined> {
   for (const { host, running } of cluster.machines) {
     const bytes = running?.node.storage.pendingWriteBytes() ?? 0
     if (bytes > 0) return `${host} has ${bytes} bytes of unfinished write commands`

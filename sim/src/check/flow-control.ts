@@ -6,7 +6,7 @@ import type { SimulatedCluster } from '../world/simulated-cluster.ts'
  * exactly the bytes written. Otherwise it would throttle clients for writes that never happened. Returns the first
  * problem found.
  */
-export async function unsettledFlowControl({ clock, machines }: SimulatedCluster): Promise<string | undefined> {
+export async function findFlowControlProblem({ clock, machines }: SimulatedCluster): Promise<string | undefined> {
   await clock.advance(1000)
   for (const { host, running } of machines) {
     const controller = running?.node.flowControl?.controller

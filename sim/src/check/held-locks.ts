@@ -1,22 +1,22 @@
 import { KeyLockedError, type TikvClient } from '@stratakv/client'
 import { transferLeadership } from '../world/leadership.ts'
-import { borderKey, regionKey } from '../world/region-keys.ts'
+import { boundaryKey, regionKey } from '../world/region-keys.ts'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 
 /** Keys that no workload uses. The second is after the split key. */
 const keys = ['t/held/a', 't/held/z'] as const
 const splitKey = 't/held/m'
 const maxStepMs = 20_000
-const turnCount = 2
+const roundCount = 2
 
 /**
  * Checks that in-memory pessimistic locks survive leader transfers, splits and merges. They may be lost when a store
  * fails, and the transaction then fails too, so no other check notices a loss. Here the cluster is healthy, so a rival
  * must not acquire the locks and the commit must succeed. Returns a description of the loss, or `undefined`.
  */
-export async function lostLocks(cluster: SimulatedCluster, holder: TikvClient, rival: TikvClient) {
+export async function findLostLocks(cluster: SimulatedCluster, holder: TikvClient, rival: TikvClient) {
   const { clock } = cluster
-  for (let turn = 0; turn < turnCount; turn++) {
+  for (let round = 0; round < roundCount; round++) {
     for (const { name, run } of changes) {
       const txn = await clock.settle(holder.begin({ mode: 'pessimistic' }), maxStepMs)
       await clock.settle(txn.lock(keys), maxStepMs)
@@ -32,14 +32,14 @@ export async function lostLocks(cluster: SimulatedCluster, holder: TikvClient, r
       }
     }
   }
-  return revivedLock(cluster, holder)
+  return findRevivedLock(cluster, holder)
 }
 
 /**
  * Ends a transaction while its region has another leader. When leadership returns, the first leader must not have the
  * lock in memory again.
  */
-async function revivedLock(cluster: SimulatedCluster, holder: TikvClient): Promise<string | undefined> {
+async function findRevivedLock(cluster: SimulatedCluster, holder: TikvClient): Promise<string | undefined> {
   const { clock, machines } = cluster
   const txn = await clock.settle(holder.begin({ mode: 'pessimistic' }), maxStepMs)
   await clock.settle(txn.lock([keys[0]]), maxStepMs)
@@ -52,19 +52,19 @@ async function revivedLock(cluster: SimulatedCluster, holder: TikvClient): Promi
   if (home === undefined || away === undefined || away.id === home.id) return undefined
   await transferLeadership(cluster, region, { from: away, to: home }, maxStepMs)
   await clock.advance(200)
-  const keeper = () =>
+  const storeWithLock = () =>
     machines.find(({ running }) =>
       running?.node.lockManager.table.locks().some(({ lock }) => lock.startTs === txn.startTs),
     )
   // The rollback may still be retrying in the background.
-  await waitUntil(cluster, () => keeper() === undefined)
-  return keeper() && `${keeper()!.host} has a lock of a transaction that ended under another leader`
+  await waitUntil(cluster, () => storeWithLock() === undefined)
+  return storeWithLock() && `${storeWithLock()!.host} has a lock of a transaction that ended under another leader`
 }
 
 /** Tries to lock each key without waiting. Returns the first key that it could lock. */
 async function steal(client: TikvClient): Promise<string | undefined> {
   for (const key of keys) {
-    await using txn = await client.begin({ mode: 'pessimistic', lockWaitMs: 0 })
+    await using txn = await client.begin({ mode: 'pessimistic', lockWaitTimeoutMs: 0 })
     try {
       await txn.lock([key])
       return key
@@ -96,8 +96,9 @@ async function transfer(cluster: SimulatedCluster): Promise<void> {
 
 async function split(cluster: SimulatedCluster): Promise<void> {
   const [first, last] = regionsOf(cluster)
-  const border = borderKey(cluster.apiVersion, 'txn', splitKey)
-  if (first.region.id !== last.region.id || !cluster.pd.scheduler.split(first.region.id, 'use-keys', [border])) return
+  const boundary = boundaryKey(cluster.apiVersion, 'txn', splitKey)
+  if (first.region.id !== last.region.id || !cluster.pd.coordinator.split(first.region.id, 'use-keys', [boundary]))
+    return
   await waitUntil(cluster, () => {
     const [left, right] = regionsOf(cluster)
     return left.region.id !== right.region.id && left.leader !== undefined && right.leader !== undefined
@@ -106,7 +107,7 @@ async function split(cluster: SimulatedCluster): Promise<void> {
 
 async function merge(cluster: SimulatedCluster): Promise<void> {
   const [first, last] = regionsOf(cluster)
-  if (first.region.id === last.region.id || !cluster.pd.scheduler.merge(first.region.id, last.region.id)) return
+  if (first.region.id === last.region.id || !cluster.pd.coordinator.merge(first.region.id, last.region.id)) return
   await waitUntil(cluster, () => {
     const [left, right] = regionsOf(cluster)
     return left.region.id === right.region.id
@@ -120,7 +121,7 @@ function regionsOf({ pd, apiVersion }: SimulatedCluster) {
 }
 
 /** Also waits until PD knows a region for both keys. It has a gap between the reports of the two halves of a split. */
-async function waitUntil(cluster: SimulatedCluster, isSo: () => boolean): Promise<void> {
-  const isDone = () => regionsOf(cluster).every((region) => region !== undefined) && isSo()
+async function waitUntil(cluster: SimulatedCluster, condition: () => boolean): Promise<void> {
+  const isDone = () => regionsOf(cluster).every((region) => region !== undefined) && condition()
   for (let waitedMs = 0; waitedMs < maxStepMs && !isDone(); waitedMs += 10) await cluster.clock.advance(10)
 }

@@ -17,7 +17,10 @@ export type RegisterOperation =
  *
  * @returns `undefined` if there is such an order; otherwise a description of how far the search got
  */
-export function isLinearizable(initial: string, history: readonly RegisterOperation[]): string | undefined {
+export function findLinearizabilityViolation(
+  initial: string,
+  history: readonly RegisterOperation[],
+): string | undefined {
   const operations = [...history].sort((left, right) => left.invokedAt - right.invokedAt)
   const returns = operations.map(({ returnedAt }) => returnedAt ?? Number.POSITIVE_INFINITY)
   const seen = new Set<string>()

@@ -18,10 +18,10 @@ const dataFamilies: readonly ColumnFamily[] = ['default', 'lock', 'write']
  * Describes the first replica that is missing or differs, or data that a store should not have; `undefined` if there is
  * none.
  */
-export async function unequalReplicas(cluster: SimulatedCluster): Promise<string | undefined> {
-  const { regionCount, wholeCount, voterCount } = cluster.pd.replication()
-  if (wholeCount < regionCount)
-    return `${regionCount - wholeCount} of ${regionCount} regions have fewer than ${voterCount} voters`
+export async function findReplicaMismatch(cluster: SimulatedCluster): Promise<string | undefined> {
+  const { regionCount, replicatedCount, voterCount } = cluster.pd.replication()
+  if (replicatedCount < regionCount)
+    return `${regionCount - replicatedCount} of ${regionCount} regions have fewer than ${voterCount} voters`
   for (const { region } of cluster.pd.regions.scan(emptyBytes, emptyBytes, 0)) {
     let first: string | undefined
     for (const { storeId } of region.peers) {
@@ -39,14 +39,14 @@ export async function unequalReplicas(cluster: SimulatedCluster): Promise<string
     }
   }
   for (const { storeId, running } of cluster.machines) {
-    const left = running && (await leftBehind(storeId!, running, cluster.pd))
+    const left = running && (await findLeftovers(storeId!, running, cluster.pd))
     if (left !== undefined) return left
   }
   return undefined
 }
 
 /** Describes a replica or key that a store holds without being a member of its region. */
-async function leftBehind(
+async function findLeftovers(
   storeId: StoreId,
   { node, engine }: StoreProcess,
   pd: EmbeddedPlacementDriver,
@@ -86,6 +86,6 @@ async function contentOf(engine: KvEngine, { startKey, endKey }: Region): Promis
 function firstDifference(one: string, other: string): [string, string] {
   const [left, right] = [one.split('\n'), other.split('\n')]
   const at = left.findIndex((line, index) => line !== right[index])
-  const shown = (lines: readonly string[]) => `${lines.length - 1} keys, first difference: ${lines[at] || 'nothing'}`
-  return [shown(left), shown(right)]
+  const describe = (lines: readonly string[]) => `${lines.length - 1} keys, first difference: ${lines[at] || 'nothing'}`
+  return [describe(left), describe(right)]
 }

@@ -1,15 +1,15 @@
 import type { Timestamp } from '@stratakv/core'
 import { type PdCallOptions, PdClient, type PdClientDeps, type PdClientOptions } from '@stratakv/grpc/pd-client'
-import { type TakenTimestamps, timestampViolation } from '@stratakv/testkit'
+import { type TimestampAllocation, timestampViolation } from '@stratakv/testkit'
 
 /** Records every timestamp that a client receives, with the times of its request and response. */
-export class TimestampWatch {
-  readonly #taken: TakenTimestamps[] = []
-  #moment = 0
+export class TimestampChecker {
+  readonly #taken: TimestampAllocation[] = []
+  #logicalTime = 0
 
   /** Creates a PD client whose timestamps are recorded. */
   client(deps: PdClientDeps, options: PdClientOptions): PdClient {
-    return new WatchedPdClient(this, deps, options)
+    return new RecordingPdClient(this, deps, options)
   }
 
   /** Describes a uniqueness or ordering violation; `undefined` if there is none. */
@@ -17,23 +17,23 @@ export class TimestampWatch {
     return timestampViolation(this.#taken)
   }
 
-  async note(count: number, take: () => Promise<Timestamp>): Promise<Timestamp> {
-    const invokedAt = ++this.#moment
+  async record(count: number, take: () => Promise<Timestamp>): Promise<Timestamp> {
+    const invokedAt = ++this.#logicalTime
     const last = await take()
-    this.#taken.push({ invokedAt, returnedAt: ++this.#moment, last, count })
+    this.#taken.push({ invokedAt, returnedAt: ++this.#logicalTime, last, count })
     return last
   }
 }
 
-class WatchedPdClient extends PdClient {
-  readonly #watch: TimestampWatch
+class RecordingPdClient extends PdClient {
+  readonly #checker: TimestampChecker
 
-  constructor(watch: TimestampWatch, deps: PdClientDeps, options: PdClientOptions) {
+  constructor(checker: TimestampChecker, deps: PdClientDeps, options: PdClientOptions) {
     super(deps, options)
-    this.#watch = watch
+    this.#checker = checker
   }
 
   override timestamps(count: number, options?: PdCallOptions): Promise<Timestamp> {
-    return this.#watch.note(count, () => super.timestamps(count, options))
+    return this.#checker.record(count, () => super.timestamps(count, options))
   }
 }

@@ -1,5 +1,5 @@
-import { movedKey } from '@stratakv/api-v2'
-import { below } from '@stratakv/core'
+import { toV2Key } from '@stratakv/api-v2'
+import { randomBelow } from '@stratakv/core'
 import { encodeBytes } from '@stratakv/wasm'
 import { pick } from '../pick.ts'
 import { ApiMigrationWorkload } from '../workload/api-migration.ts'
@@ -13,7 +13,7 @@ const maxFinishMs = 120_000
 export const apiMigrationFeature: Feature = {
   name: 'api-migration',
   kind: 'workload',
-  chance: 0.15,
+  probability: 0.15,
   // Other workloads keep one API version, and their transactions would stop the migration.
   excludes: ['api-v2', 'disk-space', 'gc', ...workloadFeatures.map(({ name }) => name)],
   create(random, enabled) {
@@ -21,24 +21,24 @@ export const apiMigrationFeature: Feature = {
     return {
       cluster: {
         limits: {
-          'api-v2/src/move/move-steps.ts#minQuietSeconds': 1,
-          'server/src/api-move/move-follower.ts#idleMs': 200,
-          'server/src/api-move/move-follower.ts#reportMs': 200,
+          'api-v2/src/migration/migration-steps.ts#minV1IdleSeconds': 1,
+          'server/src/api-migration/migration-runner.ts#idlePollIntervalMs': 200,
+          'server/src/api-migration/migration-runner.ts#reportIntervalMs': 200,
         },
       },
       workloads: [workload],
       splitKeys: { raw: splitKeys },
       prepare: ({ cluster }) => workload.connect(cluster),
       tick({ cluster: { pd }, count }) {
-        if (!enabled.has('splits') || below(random, 10) > 0) return
-        const key = encodeBytes(movedKey(new TextEncoder().encode(pick(random, splitKeys))))
+        if (!enabled.has('splits') || randomBelow(random, 10) > 0) return
+        const key = encodeBytes(toV2Key(new TextEncoder().encode(pick(random, splitKeys))))
         const region = pd.regions.byKey(key)?.region
-        if (region !== undefined && pd.scheduler.split(region.id, 'use-keys', [key])) count('split among copies')
+        if (region !== undefined && pd.coordinator.split(region.id, 'use-keys', [key])) count('split among copies')
       },
       async finish({ cluster: { clock, machines, pdMachines }, count }) {
         count(`migration at "${workload.stage}" after the last fault`)
         const deadline = clock.now() + maxFinishMs
-        while (workload.stage !== 'finished' && workload.stage !== 'refused') {
+        while (workload.stage !== 'finished' && workload.stage !== 'rejected') {
           if (clock.now() >= deadline) throw new Error(`the migration is stuck at "${workload.stage}"`)
           for (const machine of [...machines, ...pdMachines]) if (machine.failures.length > 0) void machine.start()
           await clock.advance(200)

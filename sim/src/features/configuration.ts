@@ -1,11 +1,11 @@
-import { below, type SeededRandom } from '@stratakv/core'
+import { randomBelow, type SeededRandom } from '@stratakv/core'
 import type { Config } from '@stratakv/server'
 import { drawLimits, tinyConfig, tinyLogEngine } from '../limits.ts'
 import { pick } from '../pick.ts'
 import type { Feature } from './feature.ts'
 
-function configuration(name: string, chance: number, config: (random: SeededRandom) => Partial<Config>): Feature {
-  return { name, kind: 'setup', chance, create: (random) => ({ cluster: { config: config(random) } }) }
+function configuration(name: string, probability: number, config: (random: SeededRandom) => Partial<Config>): Feature {
+  return { name, kind: 'setup', probability, create: (random) => ({ cluster: { config: config(random) } }) }
 }
 
 export const configurationFeatures: readonly Feature[] = [
@@ -17,19 +17,19 @@ export const configurationFeatures: readonly Feature[] = [
   configuration('tikv-flow-control', 0.5, () => ({ 'storage.flow-control.policy': 'tikv-6.1' })),
   configuration('persisted-locks', 0.4, (random) => ({
     'pessimistic-txn.in-memory': false,
-    'pessimistic-txn.pipelined': below(random, 2) === 0,
+    'pessimistic-txn.pipelined': randomBelow(random, 2) === 0,
   })),
   {
     name: 'spare-stores',
     kind: 'setup',
-    chance: 0.3,
-    create: (random) => ({ cluster: { storeCount: 4 + below(random, 2) } }),
+    probability: 0.3,
+    create: (random) => ({ cluster: { storeCount: 4 + randomBelow(random, 2) } }),
   },
   // As on a busy event loop: messages pile up between Raft's poll rounds, and other work runs in between.
   {
     name: 'deferred-polls',
     kind: 'setup',
-    chance: 0.5,
+    probability: 0.5,
     create: (random) => ({ cluster: { maxPollDelayMs: pick(random, [0, 3, 10]) } }),
   },
   configuration('size-splits', 0.1, () => ({
@@ -37,16 +37,16 @@ export const configurationFeatures: readonly Feature[] = [
     'coprocessor.region-max-keys': 150,
     'coprocessor.region-split-keys': 100,
   })),
-  { name: 'clock-drift', kind: 'setup', chance: 0.5, create: () => ({ cluster: { maxDrift: 0.02 } }) },
+  { name: 'clock-drift', kind: 'setup', probability: 0.5, create: () => ({ cluster: { maxDrift: 0.02 } }) },
   {
     name: 'tiny-limits',
     kind: 'setup',
-    chance: 1,
+    probability: 1,
     create(random) {
       // Only some at a time, because a tiny limit can keep the one behind it from ever being reached.
       const draw = (name: string, values: readonly number[]) => {
         const own = random.fork(name)
-        return below(own, 3) === 0 ? pick(own, values) : undefined
+        return randomBelow(own, 3) === 0 ? pick(own, values) : undefined
       }
       const drawAll = (table: Record<string, readonly number[]>) => {
         const drawn = Object.entries(table).map(([key, values]) => [key, draw(key, values)])
@@ -61,7 +61,7 @@ export const configurationFeatures: readonly Feature[] = [
     // The cache holds all keys of a seed, so with it hardly any read waits for a slow disk.
     name: 'no-record-cache',
     kind: 'setup',
-    chance: 0.3,
-    create: () => ({ cluster: { limits: { 'server/src/memory-shares.ts#recordCacheBytesMost': 0 } } }),
+    probability: 0.3,
+    create: () => ({ cluster: { limits: { 'server/src/memory-budgets.ts#maxRecordCacheBudgetBytes': 0 } } }),
   },
 ]

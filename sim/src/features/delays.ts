@@ -1,4 +1,4 @@
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { changeDataMethods, tikvMethods } from '@stratakv/proto'
 import { pick } from '../pick.ts'
 import type { Host } from '../world/network.ts'
@@ -11,7 +11,7 @@ export const delayFeatures: readonly Feature[] = [
   {
     name: 'delayed-streams',
     kind: 'setup',
-    chance: 0.3,
+    probability: 0.3,
     requires: ['changes', 'region-churn', 'slow-commits'],
     create(random) {
       const delays = new Map<`${Host}>${Host}`, number>()
@@ -20,12 +20,12 @@ export const delayFeatures: readonly Feature[] = [
           cluster.network.rpcFaults.streamDelayMs = (path, from, to) => {
             if (path !== changeDataMethods.eventFeed.path) return 0
             if (!delays.has(`${from}>${to}`))
-              delays.set(`${from}>${to}`, pick(random, [0, below(random, 500), below(random, 2500)]))
+              delays.set(`${from}>${to}`, pick(random, [0, randomBelow(random, 500), randomBelow(random, 2500)]))
             return delays.get(`${from}>${to}`)!
           }
         },
         tick() {
-          if (below(random, 15) === 0) delays.clear()
+          if (randomBelow(random, 15) === 0) delays.clear()
         },
         finish({ cluster }) {
           cluster.network.rpcFaults.streamDelayMs = undefined
@@ -37,14 +37,14 @@ export const delayFeatures: readonly Feature[] = [
     // Locks stay for seconds, while their transaction may be committed already.
     name: 'slow-commits',
     kind: 'setup',
-    chance: 0.2,
+    probability: 0.2,
     create: (random) => ({
       prepare({ cluster, count }) {
         const oneIn = pick(random, [6, 20])
         cluster.network.rpcFaults.requestDelayMs = (path) => {
-          if (path !== tikvMethods.kvCommit.path || below(random, oneIn) > 0) return 0
+          if (path !== tikvMethods.kvCommit.path || randomBelow(random, oneIn) > 0) return 0
           count('slow commit')
-          return below(random, 3000)
+          return randomBelow(random, 3000)
         }
       },
       finish({ cluster }) {
@@ -55,15 +55,18 @@ export const delayFeatures: readonly Feature[] = [
   {
     name: 'late-requests',
     kind: 'setup',
-    chance: 0.25,
+    probability: 0.25,
     create: (random) => ({
       prepare({ cluster, count }) {
         const oneIn = pick(random, [10, 40])
         cluster.network.rpcFaults.lateCopies = (path) => {
           // Not plain raw writes: as in TiKV, nothing keeps a late copy from overwriting a newer value.
-          if (!/^\/(tikvpb.Tikv\/(Kv|RawCompareAndSwap)|pdpb)/.test(path) || below(random, oneIn) > 0) return undefined
+          if (!/^\/(tikvpb.Tikv\/(Kv|RawCompareAndSwap)|pdpb)/.test(path) || randomBelow(random, oneIn) > 0)
+            return undefined
           count('late request')
-          return Array.from({ length: 1 + below(random, 2) }, () => below(random, pick(random, [5, 300, maxLateMs])))
+          return Array.from({ length: 1 + randomBelow(random, 2) }, () =>
+            randomBelow(random, pick(random, [5, 300, maxLateMs])),
+          )
         }
       },
       async finish({ cluster }) {

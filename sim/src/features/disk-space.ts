@@ -1,5 +1,5 @@
-import { below, KiB, MiB } from '@stratakv/core'
-import { mayBeDone } from '../workload/failure.ts'
+import { KiB, MiB, randomBelow } from '@stratakv/core'
+import { isOutcomeUnknown } from '../workload/failure.ts'
 import { leadingStore } from './fault-actions.ts'
 import { type Feature, type FeatureContext, fault } from './feature.ts'
 
@@ -9,19 +9,19 @@ const reserveBytes = MiB(1)
 export const diskSpaceFeature: Feature = {
   name: 'disk-space',
   kind: 'faults',
-  chance: 0.2,
+  probability: 0.2,
   create(random) {
     const violations: string[] = []
     const write = ({ cluster }: FeatureContext) => cluster.addClient().client.txn((txn) => txn.put('t/space', 'value'))
     const fillAll = async (context: FeatureContext) => {
       const { machines, clock } = context.cluster
-      for (const { disk } of machines) disk.mood.availableBytes = 0
+      for (const { disk } of machines) disk.behavior.availableBytes = 0
       await clock.advance(1100)
       if (!machines.every(({ running }) => running?.node.diskSpace?.availableBytes === 0)) return
       let isAccepted = false
       void write(context).then(() => {
         isAccepted = true
-      }, mayBeDone)
+      }, isOutcomeUnknown)
       await clock.advance(500)
       if (isAccepted) violations.push('a write was accepted although all disks are below storage.reserve-space')
     }
@@ -29,12 +29,12 @@ export const diskSpaceFeature: Feature = {
       cluster: { config: { 'storage.reserve-space': reserveBytes } },
       faults: (context) => [
         fault('disk full', () => {
-          leadingStore(context).disk.mood.availableBytes = below(random, reserveBytes)
+          leadingStore(context).disk.behavior.availableBytes = randomBelow(random, reserveBytes)
         }),
         // The gate then closes based on its own count of written bytes, and opens again with each report.
         fault('disks nearly full', () => {
           for (const { disk } of context.cluster.machines)
-            disk.mood.availableBytes = reserveBytes + below(random, KiB(8))
+            disk.behavior.availableBytes = reserveBytes + randomBelow(random, KiB(8))
         }),
         fault('all disks full', () => fillAll(context)),
       ],

@@ -1,4 +1,4 @@
-import { fraction, type SeededRandom } from '@stratakv/core'
+import { randomFraction, type SeededRandom } from '@stratakv/core'
 import { pick } from '../pick.ts'
 import type { Feature } from './feature.ts'
 
@@ -36,7 +36,10 @@ export function drawFeatures(all: readonly Feature[], random: SeededRandom, choi
   }
   if (choice.only !== true) {
     // Each feature has its own generator, so a new feature leaves the other draws alone. The lower draw wins a conflict.
-    const draws = all.map((feature) => ({ feature, draw: fraction(random.fork(feature.name)) / feature.chance }))
+    const draws = all.map((feature) => ({
+      feature,
+      draw: randomFraction(random.fork(feature.name)) / feature.probability,
+    }))
     for (const { feature, draw } of draws.sort((left, right) => left.draw - right.draw)) {
       if (draw < 1 && fits(feature)) chosen.push(...withRequired(feature))
     }

@@ -1,4 +1,4 @@
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { pick } from '../pick.ts'
 import type { Host } from '../world/network.ts'
 import type { PdMachine } from '../world/pd-machine.ts'
@@ -19,12 +19,12 @@ export function hostsExcept({ cluster }: FeatureContext, side: readonly Host[]):
 
 /** Partitions `side` from all other hosts. */
 export function isolate(context: FeatureContext, side: readonly Host[]): void {
-  context.cluster.network.part(side, hostsExcept(context, side))
+  context.cluster.network.partition(side, hostsExcept(context, side))
 }
 
 /** Some clients reach only this machine, so they see whatever stale state it serves. */
 export function isolateWithClients(context: FeatureContext, { host }: Machine): void {
-  const clients = context.cluster.clients.filter(() => below(context.random, 2) === 0)
+  const clients = context.cluster.clients.filter(() => randomBelow(context.random, 2) === 0)
   isolate(context, [host, ...clients.map((client) => client.host)])
 }
 
@@ -33,7 +33,7 @@ export async function pauseIsolated(context: FeatureContext, machine: Machine, m
   const { cluster, random } = context
   isolateWithClients(context, machine)
   machine.clock.pause()
-  await cluster.clock.advance(minPausedMs + below(random, 2500))
+  await cluster.clock.advance(minPausedMs + randomBelow(random, 2500))
   machine.clock.resume()
   await cluster.clock.advance(1000)
 }
@@ -41,11 +41,11 @@ export async function pauseIsolated(context: FeatureContext, machine: Machine, m
 /** Crashes the machine, and restarts it after a random delay. */
 export function cutPower({ cluster, random }: FeatureContext, machine: Machine): void {
   machine.crash()
-  cluster.clock.after(10 + below(random, 3000), () => void machine.start())
+  cluster.clock.after(10 + randomBelow(random, 3000), () => void machine.start())
 }
 
 /** Scales with the cluster's clock error, which a feature lowers when it shortens a wait that has to cover that error. */
 export function jumpWallClock({ cluster, random }: FeatureContext, machine: Machine): void {
   const maxMs = 2 * cluster.maxWallOffsetMs
-  machine.clock.stepWall(below(random, 2 * maxMs) - maxMs)
+  machine.clock.stepWall(randomBelow(random, 2 * maxMs) - maxMs)
 }

@@ -45,7 +45,7 @@ export interface Feature {
   /** Each seed has at least one workload and one family of faults. */
   readonly kind: 'workload' | 'faults' | 'setup'
   /** Probability of being drawn, from 0 to 1. */
-  readonly chance: number
+  readonly probability: number
   /** Features that this one enables. */
   readonly requires?: readonly string[]
   /** Features that never run with this one. It is enough that one of the two names the other. */

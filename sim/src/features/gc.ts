@@ -1,7 +1,7 @@
 import { createClient, SnapshotTooOldError, type TikvClient } from '@stratakv/client'
-import { below, type Timestamp } from '@stratakv/core'
+import { randomBelow, type Timestamp } from '@stratakv/core'
 import { pick } from '../pick.ts'
-import { mayBeDone } from '../workload/failure.ts'
+import { isOutcomeUnknown } from '../workload/failure.ts'
 import { textOf, type Workload, type WorkloadClient } from '../workload/workload.ts'
 import { clientOptionsOf } from '../world/region-keys.ts'
 import type { Feature, FeatureContext } from './feature.ts'
@@ -42,13 +42,13 @@ class OldReadsWorkload implements Workload {
         this.#reads.push({ at, result: await this.#read(at, 'leader') })
       } else {
         const { at, result } = pick(random, this.#reads)
-        const again = await this.#read(at, below(random, 3) === 0 ? 'follower' : 'leader')
+        const again = await this.#read(at, randomBelow(random, 3) === 0 ? 'follower' : 'leader')
         if (again !== result) this.#violations.push(`a read at ${at} returned [${result}], and later [${again}]`)
       }
       this.counts.done++
     } catch (error) {
       if (error instanceof SnapshotTooOldError) this.#count('request below the GC safe point')
-      this.counts[mayBeDone(error) ? 'unknown' : 'failed']++
+      this.counts[isOutcomeUnknown(error) ? 'unknown' : 'failed']++
     }
   }
 
@@ -66,7 +66,7 @@ class OldReadsWorkload implements Workload {
 export const gcFeature: Feature = {
   name: 'gc',
   kind: 'workload',
-  chance: 0.12,
+  probability: 0.12,
   // Their checks read the whole history.
   excludes: ['changes', 'raw-changes', 'abandoned-transactions'],
   create() {

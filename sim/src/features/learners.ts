@@ -6,7 +6,7 @@ import type { Feature } from './feature.ts'
 export const learnersFeature: Feature = {
   name: 'learners',
   kind: 'setup',
-  chance: 0.15,
+  probability: 0.15,
   create(random) {
     const maxReplicas = pick(random, [1, 1, 2, 3])
     return {

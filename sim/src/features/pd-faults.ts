@@ -1,21 +1,21 @@
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { pick } from '../pick.ts'
 import { cutPower, hostsExcept, isolate, isolateWithClients, jumpWallClock, pauseIsolated } from './fault-actions.ts'
 import { type Fault, type Feature, type FeatureContext, fault } from './feature.ts'
 
 export const pdFaultFeatures: readonly Feature[] = [
-  { name: 'pd-group', kind: 'setup', chance: 0.1, create: () => ({ cluster: { pdCount: 3 } }) },
+  { name: 'pd-group', kind: 'setup', probability: 0.1, create: () => ({ cluster: { pdCount: 3 } }) },
   {
     name: 'pd-faults',
     kind: 'faults',
-    chance: 0.2,
+    probability: 0.2,
     requires: ['pd-group', 'timestamps'],
     create: () => ({ faults: memberFaults }),
   },
   {
     name: 'pd-pause-at-startup',
     kind: 'faults',
-    chance: 0.05,
+    probability: 0.05,
     create: () => ({
       faults: (context) => [fault('PD paused while a store starts', () => pauseDuringStartup(context))],
     }),
@@ -27,7 +27,7 @@ async function pauseDuringStartup({ cluster, random }: FeatureContext): Promise<
   const store = pick(random, cluster.machines)
   store.crash()
   store.start()
-  await cluster.clock.advance(below(random, 25))
+  await cluster.clock.advance(randomBelow(random, 25))
   for (const { clock } of cluster.pdMachines) clock.pause()
   await cluster.clock.advance(14_000)
   for (const { clock } of cluster.pdMachines) clock.resume()
@@ -36,7 +36,7 @@ async function pauseDuringStartup({ cluster, random }: FeatureContext): Promise<
 /** Usually targets the leader. */
 function memberFaults(context: FeatureContext): Fault[] {
   const { cluster, random } = context
-  const victim = (below(random, 3) > 0 ? cluster.leadingPd : undefined) ?? pick(random, cluster.pdMachines)
+  const victim = (randomBelow(random, 3) > 0 ? cluster.leadingPd : undefined) ?? pick(random, cluster.pdMachines)
   return [
     fault('PD member isolated', () => isolate(context, [victim.host])),
     fault('PD member isolated with clients', () => isolateWithClients(context, victim)),
@@ -45,10 +45,13 @@ function memberFaults(context: FeatureContext): Fault[] {
     fault('PD member paused and isolated with clients', () => pauseIsolated(context, victim, 1200)),
     fault('PD member power cut', () => cutPower(context, victim)),
     fault('PD member slow disk', () => {
-      victim.disk.mood.syncMs = 20 + below(random, 1000)
+      victim.disk.behavior.syncMs = 20 + randomBelow(random, 1000)
     }),
     fault('PD member failing disk', () => {
-      Object.assign(victim.disk.mood, below(random, 2) === 0 ? { failing: 0.05 } : { failingLate: 0.05 })
+      Object.assign(
+        victim.disk.behavior,
+        randomBelow(random, 2) === 0 ? { errorRate: 0.05 } : { lateSyncErrorRate: 0.05 },
+      )
     }),
     fault('PD member wall clock jump', () => jumpWallClock(context, victim)),
   ]

@@ -1,4 +1,4 @@
-import { below, type ClusterId } from '@stratakv/core'
+import { type ClusterId, randomBelow } from '@stratakv/core'
 import { JoinListError } from '@stratakv/pd-scheduler'
 import { pick } from '../pick.ts'
 import type { Feature, FeatureContext } from './feature.ts'
@@ -7,7 +7,7 @@ import type { Feature, FeatureContext } from './feature.ts'
 export const pdFormationFeature: Feature = {
   name: 'pd-formation',
   kind: 'setup',
-  chance: 0.05,
+  probability: 0.05,
   create: () => ({ prepare: formCluster }),
 }
 
@@ -17,7 +17,7 @@ async function formCluster({ cluster, random, count }: FeatureContext): Promise<
   const machines = hosts.map((host) => cluster.newPdMachine(host))
   const standalone: ClusterId[] = []
   for (const machine of machines) {
-    if (below(random, 2) === 0) {
+    if (randomBelow(random, 2) === 0) {
       await clock.settle(machine.start(), 10_000)
       standalone.push(machine.current!.id)
       machine.crash()
@@ -37,11 +37,11 @@ async function formCluster({ cluster, random, count }: FeatureContext): Promise<
     }
   }
   for (let step = 0; step < 4; step++) {
-    network.cut([pick(random, hosts)], below(random, 2) === 0 ? hosts : [pick(random, hosts)])
-    await run(below(random, 2000))
-    if (below(random, 2) === 0) pick(random, machines).crash()
+    network.cut([pick(random, hosts)], randomBelow(random, 2) === 0 ? hosts : [pick(random, hosts)])
+    await run(randomBelow(random, 2000))
+    if (randomBelow(random, 2) === 0) pick(random, machines).crash()
     network.heal()
-    await run(below(random, 400))
+    await run(randomBelow(random, 400))
   }
   const isFormed = () => {
     const id = machines.find(({ current }) => current !== undefined)?.current?.id

@@ -1,4 +1,4 @@
-import { below, type MessageCodec, StrataError } from '@stratakv/core'
+import { type MessageCodec, randomBelow, StrataError } from '@stratakv/core'
 import { pick } from '../pick.ts'
 import { type PdMachine, pdAddressOf } from '../world/pd-machine.ts'
 import type { ClientProcess } from '../world/simulated-cluster.ts'
@@ -9,7 +9,7 @@ import { type Feature, type FeatureContext, fault } from './feature.ts'
 export const pdMembershipFeature: Feature = {
   name: 'pd-membership',
   kind: 'faults',
-  chance: 0.08,
+  probability: 0.08,
   requires: ['pd-group', 'timestamps'],
   create: () => ({
     faults: (context) => [
@@ -37,7 +37,7 @@ async function sendMalformedRequest(context: FeatureContext): Promise<void> {
   const wrong = pick<object>(random, [{ name: undefined }, { id: -1 }, { clientUrls: [7] }, { clientUrls: [] }])
   const info = { id: 7, name: 'new', clientUrls: ['http://new:2379'], ...wrong }
   const send = async () =>
-    below(random, 2) === 0
+    randomBelow(random, 2) === 0
       ? rpc.unary(pdAddressOf(host), joinMethod, info, { timeoutMs: 3000 })
       : placementDriver.records.replace('k'.repeat(11_000), 0, '')
   await cluster.clock.settle(send(), 30_000).catch(ignoreRejection)
@@ -51,8 +51,8 @@ async function wipeMember(context: FeatureContext): Promise<void> {
   victim.wipe()
   victim.group = cluster.pdHosts
   void victim.start()
-  await cluster.clock.advance(below(random, 100))
-  if (below(random, 2) === 0) cutPower(context, leader)
+  await cluster.clock.advance(randomBelow(random, 100))
+  if (randomBelow(random, 2) === 0) cutPower(context, leader)
 }
 
 async function startForeignPd(context: FeatureContext): Promise<void> {

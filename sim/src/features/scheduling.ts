@@ -1,4 +1,4 @@
-import { below, emptyBytes, equalBytes, type Region, type RegionWithLeader, type StoreId } from '@stratakv/core'
+import { emptyBytes, equalBytes, type Region, type RegionWithLeader, randomBelow, type StoreId } from '@stratakv/core'
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-scheduler'
 import { pick } from '../pick.ts'
 import type { Feature, FeatureContext } from './feature.ts'
@@ -6,19 +6,19 @@ import type { Feature, FeatureContext } from './feature.ts'
 /** A feature that requests operators from PD, as an administrator does. PD rejects the impossible ones. */
 function scheduling(
   name: string,
-  chance: number,
+  probability: number,
   request: (context: FeatureContext, regions: readonly RegionWithLeader[]) => void,
 ): Feature {
   return {
     name,
     kind: 'setup',
-    chance,
+    probability,
     create(random) {
       const ticksPerRequest = pick(random, [2, 6])
       return {
         tick(context) {
           const regions = context.cluster.leadingPd?.current?.regions.scan(emptyBytes, emptyBytes, 0) ?? []
-          if (regions.length > 0 && below(random, ticksPerRequest) === 0) request(context, regions)
+          if (regions.length > 0 && randomBelow(random, ticksPerRequest) === 0) request(context, regions)
         },
       }
     },
@@ -28,7 +28,7 @@ function scheduling(
 function splitRegion(pd: EmbeddedPlacementDriver, key: Uint8Array): boolean {
   const region = pd.regions.byKey(key)?.region
   // An operator that splits at an existing boundary would only block the region until it times out.
-  return region !== undefined && !equalBytes(region.startKey, key) && pd.scheduler.split(region.id, 'use-keys', [key])
+  return region !== undefined && !equalBytes(region.startKey, key) && pd.coordinator.split(region.id, 'use-keys', [key])
 }
 
 function votersOf({ peers }: Region): StoreId[] {
@@ -39,10 +39,10 @@ export const schedulingFeatures: readonly Feature[] = [
   {
     name: 'presplit',
     kind: 'setup',
-    chance: 0.4,
+    probability: 0.4,
     create: (random) => ({
       async prepare({ cluster: { pd, clock }, splitKeys }) {
-        for (const key of splitKeys().filter(() => below(random, 3) > 0)) {
+        for (const key of splitKeys().filter(() => randomBelow(random, 3) > 0)) {
           splitRegion(pd, key)
           await clock.advance(100)
         }
@@ -54,7 +54,7 @@ export const schedulingFeatures: readonly Feature[] = [
     // period follows.
     name: 'region-churn',
     kind: 'setup',
-    chance: 0.1,
+    probability: 0.1,
     requires: ['presplit'],
     create(random) {
       let [mergeAt, splitAt] = [0, Number.POSITIVE_INFINITY]
@@ -65,14 +65,15 @@ export const schedulingFeatures: readonly Feature[] = [
           if (pd === undefined) return
           if (now >= splitAt) {
             splitAt = Number.POSITIVE_INFINITY
-            for (const key of splitKeys().filter(() => below(random, 3) > 0)) if (splitRegion(pd, key)) count('split')
+            for (const key of splitKeys().filter(() => randomBelow(random, 3) > 0))
+              if (splitRegion(pd, key)) count('split')
           } else if (now >= mergeAt) {
-            splitAt = now + below(random, 1000)
-            mergeAt = splitAt + 500 + below(random, 3000)
+            splitAt = now + randomBelow(random, 1000)
+            mergeAt = splitAt + 500 + randomBelow(random, 3000)
             const ids = pd.regions.scan(emptyBytes, emptyBytes, 0).map(({ region }) => region.id)
             for (const [at, id] of ids.entries()) {
               const target = ids[at + pick(random, [-1, 1])]
-              if (target !== undefined && pd.scheduler.merge(target, id)) count('merge')
+              if (target !== undefined && pd.coordinator.merge(target, id)) count('merge')
             }
           }
         },
@@ -82,13 +83,13 @@ export const schedulingFeatures: readonly Feature[] = [
   scheduling('leader-transfers', 0.4, ({ cluster, random, count }, regions) => {
     const { region } = pick(random, regions)
     const voters = votersOf(region)
-    if (cluster.pd.scheduler.place(region.id, 'sim', voters, pick(random, voters))) count('leader transfer')
+    if (cluster.pd.coordinator.relocate(region.id, 'sim', voters, pick(random, voters))) count('leader transfer')
   }),
   {
     ...scheduling('replica-moves', 0.25, ({ cluster, random, count }, regions) => {
       const stores = cluster.machines.map(({ storeId }) => storeId).filter((id) => id !== undefined)
-      while (stores.length > cluster.pd.placement.maxReplicas) stores.splice(below(random, stores.length), 1)
-      if (cluster.pd.scheduler.place(pick(random, regions).region.id, 'sim', stores)) count('replica move')
+      while (stores.length > cluster.pd.placement.maxReplicas) stores.splice(randomBelow(random, stores.length), 1)
+      if (cluster.pd.coordinator.relocate(pick(random, regions).region.id, 'sim', stores)) count('replica move')
     }),
     requires: ['spare-stores'],
   },
@@ -97,9 +98,9 @@ export const schedulingFeatures: readonly Feature[] = [
   }),
   {
     ...scheduling('merges', 0.35, ({ cluster, random, count }, regions) => {
-      const at = below(random, regions.length)
+      const at = randomBelow(random, regions.length)
       const target = regions[at + pick(random, [-1, 1])]
-      if (target !== undefined && cluster.pd.scheduler.merge(regions[at]!.region.id, target.region.id)) count('merge')
+      if (target !== undefined && cluster.pd.coordinator.merge(regions[at]!.region.id, target.region.id)) count('merge')
     }),
     requires: ['splits'],
   },

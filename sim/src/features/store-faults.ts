@@ -1,4 +1,4 @@
-import { below, fraction, KiB } from '@stratakv/core'
+import { KiB, randomBelow, randomFraction } from '@stratakv/core'
 import { pick } from '../pick.ts'
 import { transferLeadership } from '../world/leadership.ts'
 import type { StoreMachine } from '../world/simulated-store.ts'
@@ -18,12 +18,17 @@ const minPdOutageMs = 12_000
 
 function family(
   name: string,
-  chance: number,
+  probability: number,
   faults: (context: FeatureContext, victim: StoreMachine) => Fault[],
 ): Feature {
   const victimOf = (context: FeatureContext) =>
-    below(context.random, 2) === 0 ? leadingStore(context) : pick(context.random, context.cluster.machines)
-  return { name, kind: 'faults', chance, create: () => ({ faults: (context) => faults(context, victimOf(context)) }) }
+    randomBelow(context.random, 2) === 0 ? leadingStore(context) : pick(context.random, context.cluster.machines)
+  return {
+    name,
+    kind: 'faults',
+    probability,
+    create: () => ({ faults: (context) => faults(context, victimOf(context)) }),
+  }
 }
 
 export const storeFaultFeatures: readonly Feature[] = [
@@ -38,7 +43,7 @@ export const storeFaultFeatures: readonly Feature[] = [
       fault('network in halves', () =>
         isolate(
           context,
-          cluster.hosts.filter(() => below(random, 2) === 0),
+          cluster.hosts.filter(() => randomBelow(random, 2) === 0),
         ),
       ),
       fault('leader isolated with clients', () => isolateWithClients(context, leadingStore(context))),
@@ -47,11 +52,11 @@ export const storeFaultFeatures: readonly Feature[] = [
   }),
   family('lossy-network', 0.2, ({ cluster, random }) => [
     fault('lossy network', () => {
-      Object.assign(cluster.network.mood, {
-        dropping: fraction(random) * 0.3,
-        doubling: fraction(random) * 0.3,
-        straggling: fraction(random) * 0.1,
-        latencyMs: 0.2 + below(random, 30),
+      Object.assign(cluster.network.behavior, {
+        dropRate: randomFraction(random) * 0.3,
+        duplicateRate: randomFraction(random) * 0.3,
+        stragglerRate: randomFraction(random) * 0.1,
+        latencyMs: 0.2 + randomBelow(random, 30),
       })
     }),
   ]),
@@ -64,7 +69,7 @@ export const storeFaultFeatures: readonly Feature[] = [
   family('pauses', 0.2, (context, victim) => [
     fault('store paused', () => {
       victim.clock.pause()
-      context.cluster.clock.after(500 + below(context.random, 4000), () => victim.clock.resume())
+      context.cluster.clock.after(500 + randomBelow(context.random, 4000), () => victim.clock.resume())
     }),
     fault('leader paused and isolated with clients', () => pauseIsolated(context, leadingStore(context), 2500)),
     fault('wall clock jump', () => jumpWallClock(context, victim)),
@@ -73,34 +78,35 @@ export const storeFaultFeatures: readonly Feature[] = [
     const { cluster, random } = context
     return [
       fault('slow disk', () => {
-        victim.disk.mood.syncMs = 20 + below(random, 500)
+        victim.disk.behavior.syncMs = 20 + randomBelow(random, 500)
       }),
       fault('slow disks', () => {
-        for (const { disk } of cluster.machines) disk.mood.syncMs = 1 + below(random, 60)
+        for (const { disk } of cluster.machines) disk.behavior.syncMs = 1 + randomBelow(random, 60)
       }),
       fault('slow compaction', () => {
-        for (const { disk } of cluster.machines) disk.mood.compactionBytesPerSecond = KiB(1 + below(random, 16))
+        for (const { disk } of cluster.machines)
+          disk.behavior.compactionBytesPerSecond = KiB(1 + randomBelow(random, 16))
       }),
       fault('stalled compaction', () => {
-        victim.disk.mood.compactionBytesPerSecond = 0
+        victim.disk.behavior.compactionBytesPerSecond = 0
       }),
       fault('slow reads', () => slowReads(context)),
     ]
   }),
   family('disk-errors', 0.2, (context, victim) => [
     fault('failing disk', () => {
-      victim.disk.mood.failing = 0.03
+      victim.disk.behavior.errorRate = 0.03
     }),
     fault('sync fails after writing', () => {
       // Slow too, so that more than one write is in flight when a sync fails.
-      Object.assign(leadingStore(context).disk.mood, { failingLate: 0.05, syncMs: 20 })
+      Object.assign(leadingStore(context).disk.behavior, { lateSyncErrorRate: 0.05, syncMs: 20 })
     }),
   ]),
   family('leader-churn', 0.2, (context) => [fault('leadership away and back', () => awayAndBack(context))]),
   family('restarts', 0.25, (context, victim) => {
     const { cluster, random } = context
     const closeIsolated = async (machine: StoreMachine) => {
-      await cluster.clock.advance(below(random, 500))
+      await cluster.clock.advance(randomBelow(random, 500))
       restart(context, machine)
       // Longer than closing may take, so that healing cannot help it.
       await cluster.clock.advance(4000)
@@ -113,13 +119,13 @@ export const storeFaultFeatures: readonly Feature[] = [
         return closeIsolated(leader)
       }),
       fault('store closed without PD', async () => {
-        cluster.network.part([victim.host], cluster.pdHosts)
-        await cluster.clock.advance(below(random, 4000))
+        cluster.network.partition([victim.host], cluster.pdHosts)
+        await cluster.clock.advance(randomBelow(random, 4000))
         await closeIsolated(victim)
       }),
       fault('store started without PD', async () => {
         cutPower(context, victim)
-        await cluster.restartPd(minPdOutageMs + below(random, 4000))
+        await cluster.restartPd(minPdOutageMs + randomBelow(random, 4000))
       }),
       fault('PD restarted', () => cluster.restartPd()),
     ]
@@ -128,7 +134,7 @@ export const storeFaultFeatures: readonly Feature[] = [
 
 function isolateFromStores({ cluster }: FeatureContext, victim: StoreMachine): void {
   const others = cluster.machines.filter((machine) => machine !== victim)
-  cluster.network.part(
+  cluster.network.partition(
     [victim.host],
     others.map(({ host }) => host),
   )
@@ -136,7 +142,7 @@ function isolateFromStores({ cluster }: FeatureContext, victim: StoreMachine): v
 
 /** Adds milliseconds between a command's reads and its writes. */
 function slowReads({ cluster, random }: FeatureContext): void {
-  for (const { disk } of cluster.machines) disk.mood.readMs = 1 + below(random, 100)
+  for (const { disk } of cluster.machines) disk.behavior.readMs = 1 + randomBelow(random, 100)
 }
 
 /**
@@ -145,24 +151,24 @@ function slowReads({ cluster, random }: FeatureContext): void {
  */
 async function awayAndBack(context: FeatureContext): Promise<void> {
   const { cluster, random } = context
-  for (let turn = 0; turn < 25; turn++) {
+  for (let round = 0; round < 25; round++) {
     const { region, leader: home } = cluster.pd.regions.byKey(pick(random, context.splitKeys())) ?? {}
     const away = region?.peers.find(({ id, role }) => role === 'voter' && id !== home?.id)
     if (region === undefined || home === undefined || away === undefined) continue
-    for (const { disk, storeId } of cluster.machines) disk.mood.readMs = storeId === home.storeId ? 100 : 0
+    for (const { disk, storeId } of cluster.machines) disk.behavior.readMs = storeId === home.storeId ? 100 : 0
     for (const transfer of [
       { from: home, to: away },
       { from: away, to: home },
     ]) {
       if (!(await transferLeadership(cluster, region, transfer, 80))) break
       if (cluster.pd.regions.byId(region.id)?.leader?.id === transfer.to.id) context.count('leader transfer')
-      await cluster.clock.advance(below(random, 80))
+      await cluster.clock.advance(randomBelow(random, 80))
     }
-    await cluster.clock.advance(below(random, 30))
+    await cluster.clock.advance(randomBelow(random, 30))
   }
 }
 
 /** A graceful shutdown and a start, as for an upgrade. */
 function restart({ cluster, random }: FeatureContext, machine: StoreMachine): void {
-  void machine.close().then(() => cluster.clock.after(10 + below(random, 2000), () => machine.start()))
+  void machine.close().then(() => cluster.clock.after(10 + randomBelow(random, 2000), () => machine.start()))
 }

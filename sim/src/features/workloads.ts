@@ -1,5 +1,5 @@
 import type { SeededRandom } from '@stratakv/core'
-import { lostLocks } from '../check/held-locks.ts'
+import { findLostLocks } from '../check/held-locks.ts'
 import { pick } from '../pick.ts'
 import { AbandonedTransactionsWorkload } from '../workload/abandoned-transactions.ts'
 import { BankWorkload } from '../workload/bank.ts'
@@ -18,11 +18,11 @@ import type { Feature, FeatureParts } from './feature.ts'
 
 function workload(
   name: string,
-  chance: number,
+  probability: number,
   create: (random: SeededRandom) => Workload,
   splitKeys: FeatureParts['splitKeys'] = {},
 ): Feature {
-  return { name, kind: 'workload', chance, create: (random) => ({ workloads: [create(random)], splitKeys }) }
+  return { name, kind: 'workload', probability, create: (random) => ({ workloads: [create(random)], splitKeys }) }
 }
 
 const feedSplitKeys = { txn: [...'bdegijlnp'].map((letter) => feedPrefix + letter) }
@@ -41,7 +41,7 @@ export const workloadFeatures: readonly Feature[] = [
   {
     name: 'abandoned-transactions',
     kind: 'workload',
-    chance: 0.15,
+    probability: 0.15,
     create() {
       const abandoned = new AbandonedTransactionsWorkload()
       return { workloads: [abandoned], splitKeys: feedSplitKeys, prepare: ({ cluster }) => abandoned.connect(cluster) }
@@ -58,10 +58,10 @@ export const workloadFeatures: readonly Feature[] = [
   {
     name: 'held-locks',
     kind: 'setup',
-    chance: 0.15,
+    probability: 0.15,
     create: () => ({
       async check({ cluster }) {
-        const lost = await lostLocks(cluster, cluster.addClient().client, cluster.addClient().client)
+        const lost = await findLostLocks(cluster, cluster.addClient().client, cluster.addClient().client)
         return lost === undefined ? [] : [lost]
       },
     }),

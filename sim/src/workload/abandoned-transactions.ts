@@ -1,5 +1,5 @@
 import type { TikvClient } from '@stratakv/client'
-import { below, sleep, type Timestamp } from '@stratakv/core'
+import { randomBelow, sleep, type Timestamp } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import {
   CommitRequest,
@@ -13,7 +13,7 @@ import { pick } from '../pick.ts'
 import { DirectRequests } from '../world/direct-requests.ts'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 import { feedLetters, feedPrefix } from './change-stream.ts'
-import { mayBeDone } from './failure.ts'
+import { isOutcomeUnknown } from './failure.ts'
 import type { Workload, WorkloadClient } from './workload.ts'
 
 /** Short, so that a pause outlasts it. */
@@ -49,12 +49,12 @@ export class AbandonedTransactionsWorkload implements Workload {
 
   async prepare(): Promise<void> {}
 
-  async step(by: WorkloadClient): Promise<void> {
+  async step(actor: WorkloadClient): Promise<void> {
     try {
-      const { outcome } = await this.#transact(by)
+      const { outcome } = await this.#transact(actor)
       this.counts[({ committed: 'done', uncommitted: 'failed', unknown: 'unknown' } as const)[outcome]]++
     } catch (error) {
-      mayBeDone(error)
+      isOutcomeUnknown(error)
       this.counts.failed++
     }
   }
@@ -64,7 +64,7 @@ export class AbandonedTransactionsWorkload implements Workload {
     const [primary, secondary, stray] = [draw('primary'), draw('secondary'), draw('stray')]
     const write = (key: string) => client.txn((txn) => txn.put(key, 'rival'))
     const [earlierTs, startTs] = [await client.timestamp(), await client.timestamp()]
-    if (below(random, 4) > 0) await this.#commitAt(primary, earlierTs, startTs)
+    if (randomBelow(random, 4) > 0) await this.#commitAt(primary, earlierTs, startTs)
     const mode = pick(random, ['optimistic', 'pessimistic', 'async-commit'] as const)
     const attempt: Attempt = {
       startTs,
@@ -77,12 +77,12 @@ export class AbandonedTransactionsWorkload implements Workload {
     // Just before or just after the commit of the primary, where the outcome is decided.
     const stallAt = steps.length - pick(random, [2, 3])
     for (const [at, step] of steps.entries()) {
-      if (!(await step()) || below(random, 12) === 0) break
-      if (at !== stallAt && below(random, 8) > 0) continue
-      await sleep(clock, lockTtl / 2 + below(random, 3 * lockTtl))
-      if (below(random, 2) === 0) await write(pick(random, [primary, secondary, stray, stray]))
+      if (!(await step()) || randomBelow(random, 12) === 0) break
+      if (at !== stallAt && randomBelow(random, 8) > 0) continue
+      await sleep(clock, lockTtl / 2 + randomBelow(random, 3 * lockTtl))
+      if (randomBelow(random, 2) === 0) await write(pick(random, [primary, secondary, stray, stray]))
       else await (await client.snapshot()).get(pick(random, [primary, secondary, secondary]))
-      for (const earlier of steps.slice(0, at + 1)) if (below(random, 4) > 0) await earlier()
+      for (const earlier of steps.slice(0, at + 1)) if (randomBelow(random, 4) > 0) await earlier()
     }
     return attempt
   }

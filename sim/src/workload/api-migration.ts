@@ -1,11 +1,11 @@
 import { createClient, type TikvClient } from '@stratakv/client'
-import { below, concatBytes, fromHex, type SeededRandom, toHex } from '@stratakv/core'
+import { concatBytes, fromHex, randomBelow, type SeededRandom, toHex } from '@stratakv/core'
 import { encodeBytes } from '@stratakv/wasm'
-import { ApiMigration, MigrationRefusedError } from '../../../packages/stratakv/src/api-migration/api-migration.ts'
+import { ApiMigration, MigrationRejectedError } from '../../../packages/stratakv/src/api-migration/api-migration.ts'
 import { pick } from '../pick.ts'
 import { clientOptionsOf, simulatedKeyspace } from '../world/region-keys.ts'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
-import { mayBeDone } from './failure.ts'
+import { isOutcomeUnknown } from './failure.ts'
 import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
@@ -29,7 +29,7 @@ export class ApiMigrationWorkload implements Workload {
   readonly clientCount = 5
   readonly counts = { done: 0, failed: 0, unknown: 0 }
   /** What the operator does next, or how the migration has ended. */
-  stage: 'begin' | 'roll back' | 'copy' | 'commit' | 'finished' | 'refused' = 'begin'
+  stage: 'begin' | 'roll back' | 'copy' | 'commit' | 'finished' | 'rejected' = 'begin'
   readonly #counters: Counter[] = [...'acgmptz']
     .flatMap((letter) => [
       ...[1, 2, 3].map((index) => bytes(`${letter}/${index}`)),
@@ -47,7 +47,7 @@ export class ApiMigrationWorkload implements Workload {
   #migration!: ApiMigration
 
   constructor(random: SeededRandom) {
-    this.#races = below(random, 4) === 0
+    this.#races = randomBelow(random, 4) === 0
     this.#rollbacksLeft = pick(random, [0, 0, 1])
   }
 
@@ -57,7 +57,7 @@ export class ApiMigrationWorkload implements Workload {
     this.#migration = new ApiMigration({
       ...{ clock, placementDriver, records: placementDriver.records, onProgress() {} },
       // The simulator has no HTTP. Opening the keyspace makes PD add the same label rule.
-      keepBorders: async () => void (await placementDriver.keyspace(simulatedKeyspace.name)),
+      enforceBoundaries: async () => void (await placementDriver.keyspace(simulatedKeyspace.name)),
     })
   }
 
@@ -65,15 +65,15 @@ export class ApiMigrationWorkload implements Workload {
     await client.raw.batchPut(this.#counters.map(({ key }) => ({ key, value: '0' })))
   }
 
-  async step(by: WorkloadClient): Promise<void> {
+  async step(actor: WorkloadClient): Promise<void> {
     try {
-      if (by.id === 1) await this.#operate()
-      else if (by.id === 2) await this.#transact(by)
-      else await this.#increment(by)
+      if (actor.id === 1) await this.#operate()
+      else if (actor.id === 2) await this.#transact(actor)
+      else await this.#increment(actor)
       this.counts.done++
     } catch (error) {
-      if (!(error instanceof MigrationRefusedError)) this.counts[mayBeDone(error) ? 'unknown' : 'failed']++
-      else if (this.#races && error.message.includes('no place for key')) this.stage = 'refused'
+      if (!(error instanceof MigrationRejectedError)) this.counts[isOutcomeUnknown(error) ? 'unknown' : 'failed']++
+      else if (this.#races && error.message.includes('cannot migrate key')) this.stage = 'rejected'
     }
   }
 
@@ -109,10 +109,10 @@ export class ApiMigrationWorkload implements Workload {
   }
 
   async #transact({ client, random }: WorkloadClient): Promise<void> {
-    if (below(random, 2) === 0) return
+    if (randomBelow(random, 2) === 0) return
     const mayStrand = this.#races || (this.stage !== 'begin' && this.#rollbacksLeft === 0)
     const prefixes =
-      mayStrand && (this.#races || below(random, 2) === 0) ? [bytes('order/'), bytes('user/')] : [tidbRowPrefix]
+      mayStrand && (this.#races || randomBelow(random, 2) === 0) ? [bytes('order/'), bytes('user/')] : [tidbRowPrefix]
     const keys = prefixes.map((prefix) => concatBytes(prefix, bytes(String(this.#txnCount++))))
     await client.txn((txn) => {
       for (const key of keys) txn.put(key, longValue)
@@ -123,11 +123,11 @@ export class ApiMigrationWorkload implements Workload {
   async #increment({ client: v1, random }: WorkloadClient): Promise<void> {
     const { stage } = this
     const isV1Off = stage === 'commit' || stage === 'finished'
-    const client = isV1Off || (stage !== 'refused' && below(random, 2) === 0) ? this.#v2 : v1
+    const client = isV1Off || (stage !== 'rejected' && randomBelow(random, 2) === 0) ? this.#v2 : v1
     const counter = pick(random, this.#counters)
     const seen = await this.#read(client, counter)
     if (seen === deleted) return
-    const next = below(random, 40) === 0 ? deleted : seen + 1
+    const next = randomBelow(random, 40) === 0 ? deleted : seen + 1
     counter.attempted = Math.max(counter.attempted, next)
     if (next === deleted) await client.raw.delete(counter.key, { atomic: true })
     // A failed swap has found a greater value.

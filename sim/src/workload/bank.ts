@@ -1,6 +1,6 @@
 import type { BaseTransaction, TikvClient, TransactionMode } from '@stratakv/client'
-import { below } from '@stratakv/core'
-import { mayBeDone } from './failure.ts'
+import { randomBelow } from '@stratakv/core'
+import { isOutcomeUnknown } from './failure.ts'
 import { maxLockWaitMs, textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 const accountCount = 8
@@ -17,8 +17,8 @@ export class BankWorkload implements Workload {
   readonly counts = { done: 0, failed: 0, unknown: 0 }
   readonly #mode: TransactionMode
   readonly #prefix: string
-  readonly #broken: string[] = []
-  #lookCount = 0
+  readonly #violations: string[] = []
+  #checkCount = 0
 
   constructor(mode: TransactionMode = 'optimistic') {
     this.#mode = mode
@@ -34,22 +34,25 @@ export class BankWorkload implements Workload {
 
   async step({ client, random }: WorkloadClient): Promise<void> {
     try {
-      if (below(random, 3) === 0) await this.#look(client)
+      if (randomBelow(random, 3) === 0) await this.#checkSnapshot(client)
       else {
-        const from = below(random, accountCount)
-        const to = (from + 1 + below(random, accountCount - 1)) % accountCount
+        const from = randomBelow(random, accountCount)
+        const to = (from + 1 + randomBelow(random, accountCount - 1)) % accountCount
         const accounts = [this.#keyOf(from), this.#keyOf(to)]
-        const amount = 1 + below(random, 20)
+        const amount = 1 + randomBelow(random, 20)
         if (this.#mode === 'optimistic') {
-          await client.txn(async (txn) => move(txn, accounts, await txn.batchGet(accounts), amount))
+          await client.txn(async (txn) => transfer(txn, accounts, await txn.batchGet(accounts), amount))
         } else {
-          const options = { mode: this.#mode, lockWaitMs: this.#mode === 'pessimistic' ? maxLockWaitMs : undefined }
-          await client.txn(async (txn) => move(txn, accounts, await txn.lock(accounts), amount), options)
+          const options = {
+            mode: this.#mode,
+            lockWaitTimeoutMs: this.#mode === 'pessimistic' ? maxLockWaitMs : undefined,
+          }
+          await client.txn(async (txn) => transfer(txn, accounts, await txn.lock(accounts), amount), options)
         }
       }
       this.counts.done++
     } catch (error) {
-      if (mayBeDone(error)) this.counts.unknown++
+      if (isOutcomeUnknown(error)) this.counts.unknown++
       else this.counts.failed++
     }
   }
@@ -58,23 +61,23 @@ export class BankWorkload implements Workload {
    * Every second check scans from the first key, so it crosses regions that have raw keys as boundaries. Every third
    * check reads from followers.
    */
-  async #look(client: TikvClient): Promise<void> {
-    const readFrom = ++this.#lookCount % 3 === 0 ? 'follower' : 'leader'
+  async #checkSnapshot(client: TikvClient): Promise<void> {
+    const readFrom = ++this.#checkCount % 3 === 0 ? 'follower' : 'leader'
     const snapshot = await client.snapshot({ readFrom })
     const balances: (Uint8Array | undefined)[] = []
-    if (this.#lookCount % 2 === 0) {
+    if (this.#checkCount % 2 === 0) {
       for await (const { key, value } of snapshot.scan({ end: 't/c' })) {
         if (textOf(key).startsWith(this.#prefix)) balances.push(value)
       }
     } else balances.push(...(await snapshot.batchGet(Array.from({ length: accountCount }, (_, at) => this.#keyOf(at)))))
     const sum = balances.reduce((all, balance) => all + balanceOf(balance), 0)
     if (sum !== total)
-      this.#broken.push(`at ${snapshot.timestamp} the accounts of the ${this.name} held ${sum} of ${total}`)
+      this.#violations.push(`at ${snapshot.timestamp} the accounts of the ${this.name} held ${sum} of ${total}`)
   }
 
   async check(client: TikvClient): Promise<string[]> {
-    await this.#look(client)
-    return this.#broken
+    await this.#checkSnapshot(client)
+    return this.#violations
   }
 
   #keyOf(at: number): string {
@@ -82,7 +85,7 @@ export class BankWorkload implements Workload {
   }
 }
 
-function move(
+function transfer(
   txn: BaseTransaction,
   [from, to]: readonly string[],
   [source, target]: readonly (Uint8Array | undefined)[],

@@ -1,8 +1,8 @@
 import type { TikvClient } from '@stratakv/client'
-import { below, type SeededRandom, sleep } from '@stratakv/core'
+import { randomBelow, type SeededRandom, sleep } from '@stratakv/core'
 import { ChangeReplay } from '../check/change-replay.ts'
 import { pick } from '../pick.ts'
-import { mayBeDone } from './failure.ts'
+import { isOutcomeUnknown } from './failure.ts'
 import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 export const feedPrefix = 't/feed/'
@@ -23,7 +23,7 @@ export class ChangeStreamWorkload implements Workload {
   /** The consumers come first, then the writers. */
   readonly clientCount = consumerCount + 2
   readonly counts = { done: 0, failed: 0, unknown: 0 }
-  readonly #broken: string[] = []
+  readonly #violations: string[] = []
   readonly #written = new Set<string>()
   readonly #bufferSizes: readonly (number | undefined)[]
   /** With sparse writes some regions stay idle, so that no later change makes up for a mistake. */
@@ -33,7 +33,11 @@ export class ChangeStreamWorkload implements Workload {
   #finalTs: bigint | undefined
 
   constructor(random: SeededRandom) {
-    this.#bufferSizes = [1000 + below(random, 3000), 3000 + below(random, 6000), pick(random, [20_000, undefined])]
+    this.#bufferSizes = [
+      1000 + randomBelow(random, 3000),
+      3000 + randomBelow(random, 6000),
+      pick(random, [20_000, undefined]),
+    ]
     this.#maxPauseMs = pick(random, [1, 400, 1000])
   }
 
@@ -50,20 +54,20 @@ export class ChangeStreamWorkload implements Workload {
     await replay?.next(client)
     try {
       if (replay === undefined) await this.#write(client, random)
-      else if (below(random, batchesPerSnapshot) === 0) await this.#compareSnapshot(client, replay)
+      else if (randomBelow(random, batchesPerSnapshot) === 0) await this.#compareSnapshot(client, replay)
       this.counts.done++
     } catch (error) {
-      if (mayBeDone(error)) this.counts.unknown++
+      if (isOutcomeUnknown(error)) this.counts.unknown++
       else this.counts.failed++
     }
-    if (replay === undefined) await sleep(clock, below(random, this.#maxPauseMs))
-    else if (below(random, batchesPerRestart) === 0) await replay.leave()
+    if (replay === undefined) await sleep(clock, randomBelow(random, this.#maxPauseMs))
+    else if (randomBelow(random, batchesPerRestart) === 0) await replay.disconnect()
   }
 
   async #write(client: TikvClient, random: SeededRandom): Promise<void> {
-    const changes = Array.from({ length: 1 + below(random, 3) }, () => ({
-      key: `${feedPrefix}${pick(random, feedLetters)}/${below(random, 6)}`,
-      value: below(random, 4) === 0 ? undefined : this.#newValue(random),
+    const changes = Array.from({ length: 1 + randomBelow(random, 3) }, () => ({
+      key: `${feedPrefix}${pick(random, feedLetters)}/${randomBelow(random, 6)}`,
+      value: randomBelow(random, 4) === 0 ? undefined : this.#newValue(random),
     }))
     await client.txn(
       (txn) => {
@@ -73,20 +77,20 @@ export class ChangeStreamWorkload implements Workload {
           else txn.put(key, value)
         }
       },
-      { asyncCommit: below(random, 2) === 0, onePhaseCommit: below(random, 2) === 0 },
+      { asyncCommit: randomBelow(random, 2) === 0, onePhaseCommit: randomBelow(random, 2) === 0 },
     )
   }
 
   /** Long values are stored separately from the records that commit them. */
   #newValue(random: SeededRandom): string {
-    return `v${++this.#valueCount}${below(random, 4) === 0 ? '.'.repeat(300) : ''}`
+    return `v${++this.#valueCount}${randomBelow(random, 4) === 0 ? '.'.repeat(300) : ''}`
   }
 
   async #compareSnapshot(client: TikvClient, replay: ChangeReplay): Promise<void> {
     const snapshot = await client.snapshot({ at: replay.checkpoint })
     const stored = new Map<string, string>()
     for await (const { key, value } of snapshot.scan({ prefix: feedPrefix })) stored.set(textOf(key), textOf(value))
-    this.#broken.push(...replay.differences(stored))
+    this.#violations.push(...replay.differences(stored))
   }
 
   async catchUp(client: TikvClient): Promise<boolean> {
@@ -100,7 +104,7 @@ export class ChangeStreamWorkload implements Workload {
 
   async check(client: TikvClient): Promise<string[]> {
     for (const replay of this.#replays) {
-      await replay.leave()
+      await replay.disconnect()
       await this.#compareSnapshot(client, replay)
     }
     // Other workloads may write below the prefix too.
@@ -108,6 +112,6 @@ export class ChangeStreamWorkload implements Workload {
       const { versions } = await client.versions(key)
       for (const replay of this.#replays) replay.checkHistory(key, versions)
     }
-    return [...this.#replays.flatMap(({ broken }) => broken), ...this.#broken]
+    return [...this.#replays.flatMap(({ violations }) => violations), ...this.#violations]
   }
 }

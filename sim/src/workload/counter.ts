@@ -1,6 +1,6 @@
 import type { TikvClient } from '@stratakv/client'
-import { below } from '@stratakv/core'
-import { mayBeDone } from './failure.ts'
+import { randomBelow } from '@stratakv/core'
+import { isOutcomeUnknown } from './failure.ts'
 import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 const keyCount = 3
@@ -15,7 +15,7 @@ export class CounterWorkload implements Workload {
   readonly counts = { done: 0, failed: 0, unknown: 0 }
   readonly #acknowledged = new Array<number>(keyCount).fill(0)
   readonly #unknown = new Array<number>(keyCount).fill(0)
-  readonly #broken: string[] = []
+  readonly #violations: string[] = []
 
   async prepare(client: TikvClient): Promise<void> {
     await client.txn((txn) => {
@@ -24,7 +24,7 @@ export class CounterWorkload implements Workload {
   }
 
   async step({ client, random }: WorkloadClient): Promise<void> {
-    const at = below(random, keyCount)
+    const at = randomBelow(random, keyCount)
     const least = this.#acknowledged[at]!
     try {
       const seen = await client.txn(async (txn) => {
@@ -35,9 +35,9 @@ export class CounterWorkload implements Workload {
       this.#acknowledged[at]!++
       this.counts.done++
       if (seen < least)
-        this.#broken.push(`counter ${at} was read as ${seen} after ${least} increments were acknowledged`)
+        this.#violations.push(`counter ${at} was read as ${seen} after ${least} increments were acknowledged`)
     } catch (error) {
-      if (mayBeDone(error)) {
+      if (isOutcomeUnknown(error)) {
         this.#unknown[at]!++
         this.counts.unknown++
       } else this.counts.failed++
@@ -50,9 +50,9 @@ export class CounterWorkload implements Workload {
       const value = countOf(await snapshot.get(keyOf(at)))
       const [least, most] = [this.#acknowledged[at]!, this.#acknowledged[at]! + this.#unknown[at]!]
       if (value < least || value > most)
-        this.#broken.push(`counter ${at} is ${value}, which is not in ${least}..${most}`)
+        this.#violations.push(`counter ${at} is ${value}, which is not in ${least}..${most}`)
     }
-    return this.#broken
+    return this.#violations
   }
 }
 

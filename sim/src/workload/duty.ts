@@ -1,6 +1,6 @@
 import type { TikvClient } from '@stratakv/client'
-import { below } from '@stratakv/core'
-import { mayBeDone } from './failure.ts'
+import { randomBelow } from '@stratakv/core'
+import { isOutcomeUnknown } from './failure.ts'
 import { maxLockWaitMs, textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 const pairCount = 2
@@ -13,9 +13,9 @@ const pairCount = 2
 export class DutyWorkload implements Workload {
   readonly name = 'duty'
   readonly clientCount = 2
-  readonly strandCount = 2
+  readonly concurrency = 2
   readonly counts = { done: 0, failed: 0, unknown: 0 }
-  readonly #broken: string[] = []
+  readonly #violations: string[] = []
 
   async prepare(client: TikvClient): Promise<void> {
     await client.txn((txn) => {
@@ -24,11 +24,11 @@ export class DutyWorkload implements Workload {
   }
 
   async step({ client, random }: WorkloadClient): Promise<void> {
-    const own = below(random, 2 * pairCount)
+    const own = randomBelow(random, 2 * pairCount)
     const other = own ^ 1
-    const isOwnFirst = below(random, 2) === 0
+    const isOwnFirst = randomBelow(random, 2) === 0
     try {
-      if (below(random, 4) === 0) await this.#look(client)
+      if (randomBelow(random, 4) === 0) await this.#checkSnapshot(client)
       else {
         await client.txn(
           async (txn) => {
@@ -37,28 +37,30 @@ export class DutyWorkload implements Workload {
             if (!isOn(mine)) txn.put(keyOf(own), 'on')
             else if (isOn(theirs)) txn.put(keyOf(own), 'off')
           },
-          { mode: 'pessimistic', lockWaitMs: maxLockWaitMs },
+          { mode: 'pessimistic', lockWaitTimeoutMs: maxLockWaitMs },
         )
       }
       this.counts.done++
     } catch (error) {
-      if (mayBeDone(error)) this.counts.unknown++
+      if (isOutcomeUnknown(error)) this.counts.unknown++
       else this.counts.failed++
     }
   }
 
-  async #look(client: TikvClient): Promise<void> {
+  async #checkSnapshot(client: TikvClient): Promise<void> {
     const snapshot = await client.snapshot()
     const rows = await snapshot.batchGet(Array.from({ length: 2 * pairCount }, (_, at) => keyOf(at)))
     for (let at = 0; at < rows.length; at += 2) {
       if (!isOn(rows[at]) && !isOn(rows[at + 1]))
-        this.#broken.push(`at ${snapshot.timestamp} neither ${keyOf(at)} nor ${keyOf(at + 1)} was on duty: write skew`)
+        this.#violations.push(
+          `at ${snapshot.timestamp} neither ${keyOf(at)} nor ${keyOf(at + 1)} was on duty: write skew`,
+        )
     }
   }
 
   async check(client: TikvClient): Promise<string[]> {
-    await this.#look(client)
-    return this.#broken
+    await this.#checkSnapshot(client)
+    return this.#violations
   }
 }
 

@@ -1,6 +1,6 @@
 import { composeTimestamp } from '@stratakv/core'
 import { pick } from '../pick.ts'
-import { mayBeDone } from './failure.ts'
+import { isOutcomeUnknown } from './failure.ts'
 import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 /** Client 1 reads at timestamps that PD has not issued yet. The others commit, and must see their commit in the next snapshot. */
@@ -33,7 +33,7 @@ export class FutureReadsWorkload implements Workload {
       }
       this.counts.done++
     } catch (error) {
-      this.counts[mayBeDone(error) ? 'unknown' : 'failed']++
+      this.counts[isOutcomeUnknown(error) ? 'unknown' : 'failed']++
     }
   }
 

@@ -1,5 +1,5 @@
 import type { TikvClient } from '@stratakv/client'
-import { mayBeDone } from './failure.ts'
+import { isOutcomeUnknown } from './failure.ts'
 import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 /**
@@ -12,7 +12,7 @@ export class LedgerWorkload implements Workload {
   readonly clientCount = 2
   readonly counts = { done: 0, failed: 0, unknown: 0 }
   readonly #acknowledged = new Map<string, string>()
-  readonly #tried = new Map<string, string>()
+  readonly #attempted = new Map<string, string>()
   #keyCount = 0
 
   async prepare(): Promise<void> {}
@@ -22,33 +22,34 @@ export class LedgerWorkload implements Workload {
     const letter = String.fromCharCode(0x61 + (random.uint32() % 16))
     const key = `t/ledger/${letter}/${id}/${++this.#keyCount}`
     const value = `${key}:${'x'.repeat(random.uint32() % 200)}`
-    this.#tried.set(key, value)
+    this.#attempted.set(key, value)
     try {
       await client.raw.put(key, value)
       this.#acknowledged.set(key, value)
       this.counts.done++
     } catch (error) {
-      if (mayBeDone(error)) this.counts.unknown++
+      if (isOutcomeUnknown(error)) this.counts.unknown++
       else {
-        this.#tried.delete(key)
+        this.#attempted.delete(key)
         this.counts.failed++
       }
     }
   }
 
   async check(client: TikvClient): Promise<string[]> {
-    const broken: string[] = []
+    const violations: string[] = []
     const found = new Map<string, string>()
     for await (const { key, value } of client.raw.scan({ start: 't/ledger/', end: 't/ledger0' })) {
       found.set(textOf(key), textOf(value))
     }
     for (const [key, value] of this.#acknowledged) {
       if (found.get(key) !== value)
-        broken.push(`${key} was acknowledged, but is ${found.has(key) ? 'different' : 'lost'}`)
+        violations.push(`${key} was acknowledged, but is ${found.has(key) ? 'different' : 'lost'}`)
     }
     for (const [key, value] of found) {
-      if (this.#tried.get(key) !== value) broken.push(`${key} exists, but was never written or its write was reported as failed`)
+      if (this.#attempted.get(key) !== value)
+        violations.push(`${key} exists, but was never written or its write was reported as failed`)
     }
-    return broken
+    return violations
   }
 }

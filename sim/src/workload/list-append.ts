@@ -1,7 +1,7 @@
 import type { TikvClient, Transaction } from '@stratakv/client'
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { type HistoryTxn, snapshotIsolationAnomalies } from '@stratakv/testkit'
-import { mayBeDone } from './failure.ts'
+import { isOutcomeUnknown } from './failure.ts'
 import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 const keyCount = 10
@@ -22,8 +22,10 @@ export class ListAppendWorkload implements Workload {
   async prepare(): Promise<void> {}
 
   async step({ client, random }: WorkloadClient): Promise<void> {
-    const keys = [...new Set(Array.from({ length: 1 + below(random, 3) }, () => keyOf(below(random, keyCount))))]
-    const written = keys.filter(() => below(random, 2) === 0)
+    const keys = [
+      ...new Set(Array.from({ length: 1 + randomBelow(random, 3) }, () => keyOf(randomBelow(random, keyCount)))),
+    ]
+    const written = keys.filter(() => randomBelow(random, 2) === 0)
     const id = ++this.#lastId
     const reads = new Map<string, readonly number[]>()
     const appends = new Map<string, number>()
@@ -31,7 +33,7 @@ export class ListAppendWorkload implements Workload {
     try {
       txn = await client.begin()
     } catch (error) {
-      mayBeDone(error)
+      isOutcomeUnknown(error)
       this.counts.failed++
       return
     }
@@ -48,7 +50,7 @@ export class ListAppendWorkload implements Workload {
       this.#txns.push({ ...base, outcome: 'committed', ...(commitTs === undefined ? {} : { commitTs }) })
       this.counts.done++
     } catch (error) {
-      const isUnknown = mayBeDone(error)
+      const isUnknown = isOutcomeUnknown(error)
       this.#txns.push({ ...base, outcome: isUnknown ? 'unknown' : 'aborted' })
       if (isUnknown) this.counts.unknown++
       else this.counts.failed++

@@ -1,7 +1,7 @@
 import type { TikvClient } from '@stratakv/client'
-import { below, composeTimestamp, physicalMs, type Timestamp } from '@stratakv/core'
+import { composeTimestamp, physicalMs, randomBelow, type Timestamp } from '@stratakv/core'
 import { ChangeReplay } from '../check/change-replay.ts'
-import { mayBeDone } from './failure.ts'
+import { isOutcomeUnknown } from './failure.ts'
 import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 const prefix = 'r/feed/'
@@ -10,7 +10,7 @@ const keysPerWriter = 8
  * Stores prefetch the timestamps of raw writes. A write can therefore have a lower timestamp than one that a client
  * obtained earlier, but by no more than this.
  */
-const maxFetchedAheadMs = 60_000
+const maxPrefetchLagMs = 60_000
 /** After one batch in this many, the reader restarts from its checkpoint. */
 const batchesPerReader = 40
 
@@ -32,7 +32,7 @@ export class RawChangeStreamWorkload implements Workload {
   /** The first one follows, the others write. */
   readonly clientCount = 3
   readonly counts = { done: 0, failed: 0, unknown: 0 }
-  readonly #broken: string[] = []
+  readonly #violations: string[] = []
   /** The last write of each key that was seen in the stream. */
   readonly #seen = new Map<string, number>()
   /** Writes that no checkpoint has reached yet, in timestamp order for each writer. */
@@ -57,34 +57,34 @@ export class RawChangeStreamWorkload implements Workload {
     const now = await client.timestamp()
     this.#replay = new ChangeReplay(
       { prefix, kind: 'raw', maxBufferBytes: this.#maxBufferBytes },
-      composeTimestamp(physicalMs(now) - maxFetchedAheadMs, 0),
+      composeTimestamp(physicalMs(now) - maxPrefetchLagMs, 0),
     )
   }
 
-  async step(by: WorkloadClient): Promise<void> {
-    if (by.id > 1) return this.#write(by)
-    await this.#follow(by.client)
+  async step(actor: WorkloadClient): Promise<void> {
+    if (actor.id > 1) return this.#write(actor)
+    await this.#follow(actor.client)
     this.counts.done++
-    if (below(by.random, batchesPerReader) === 0) await this.#replay.leave()
+    if (randomBelow(actor.random, batchesPerReader) === 0) await this.#replay.disconnect()
   }
 
   async #write({ id, client, random }: WorkloadClient): Promise<void> {
-    const place = `${String.fromCharCode(0x61 + 2 * below(random, keysPerWriter))}/${id}`
-    const key = this.#keys.get(place) ?? `${prefix}${place}/${++this.#keyCount}`
-    this.#keys.set(place, key)
-    const isLast = below(random, 10) === 0
+    const slot = `${String.fromCharCode(0x61 + 2 * randomBelow(random, keysPerWriter))}/${id}`
+    const key = this.#keys.get(slot) ?? `${prefix}${slot}/${++this.#keyCount}`
+    this.#keys.set(slot, key)
+    const isLast = randomBelow(random, 10) === 0
     const number = isLast ? Number.POSITIVE_INFINITY : ++this.#writeCount
     try {
       if (isLast) {
-        this.#keys.delete(place)
+        this.#keys.delete(slot)
         this.#deleted.add(key)
         await client.raw.delete(key)
       } else await client.raw.put(key, `${number}`)
       this.#acknowledged.push({ key, number, timestamp: await client.timestamp() })
       this.counts.done++
     } catch (error) {
-      this.#keys.delete(place)
-      if (mayBeDone(error)) this.counts.unknown++
+      this.#keys.delete(slot)
+      if (isOutcomeUnknown(error)) this.counts.unknown++
       else this.counts.failed++
     }
   }
@@ -94,7 +94,7 @@ export class RawChangeStreamWorkload implements Workload {
     const { checkpoint, values } = this.#replay
     for (const [key, value] of values) {
       const before = this.#seen.get(key) ?? 0
-      if (Number(value) < before) this.#broken.push(`${key} went back from write ${before} to ${value}`)
+      if (Number(value) < before) this.#violations.push(`${key} went back from write ${before} to ${value}`)
       this.#seen.set(key, Number(value))
     }
     const isReached = ({ timestamp }: AcknowledgedWrite) => timestamp <= checkpoint
@@ -102,7 +102,7 @@ export class RawChangeStreamWorkload implements Workload {
       const isGone = this.#deleted.has(key) && !values.has(key)
       const seen = isGone ? Number.POSITIVE_INFINITY : (this.#seen.get(key) ?? 0)
       if (seen < number)
-        this.#broken.push(`at ${checkpoint} the changes of ${key} end with write ${seen}, not ${number}`)
+        this.#violations.push(`at ${checkpoint} the changes of ${key} end with write ${seen}, not ${number}`)
     }
     this.#acknowledged = this.#acknowledged.filter((write) => !isReached(write))
   }
@@ -110,9 +110,9 @@ export class RawChangeStreamWorkload implements Workload {
   async check(client: TikvClient): Promise<string[]> {
     const now = await client.timestamp()
     while (this.#replay.checkpoint < now) await this.#follow(client)
-    await this.#replay.leave()
+    await this.#replay.disconnect()
     const stored = new Map<string, string>()
     for await (const { key, value } of client.raw.scan({ prefix })) stored.set(textOf(key), textOf(value))
-    return [...this.#replay.broken, ...this.#broken, ...this.#replay.differences(stored)]
+    return [...this.#replay.violations, ...this.#violations, ...this.#replay.differences(stored)]
   }
 }

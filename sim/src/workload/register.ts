@@ -1,7 +1,7 @@
 import type { TikvClient } from '@stratakv/client'
-import { below } from '@stratakv/core'
-import { isLinearizable, type RegisterOperation } from '../check/linearizability.ts'
-import { mayBeDone } from './failure.ts'
+import { randomBelow } from '@stratakv/core'
+import { findLinearizabilityViolation, type RegisterOperation } from '../check/linearizability.ts'
+import { isOutcomeUnknown } from './failure.ts'
 import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 const keyCount = 6
@@ -19,10 +19,10 @@ export class RegisterWorkload implements Workload {
    * One loop per key, so that a client partitioned together with one leader keeps reading from it instead of waiting
    * for unreachable ones.
    */
-  readonly strandCount = keyCount
+  readonly concurrency = keyCount
   readonly counts = { done: 0, failed: 0, unknown: 0 }
   readonly #histories = new Map<string, RegisterOperation[]>()
-  #moment = 0
+  #logicalTime = 0
   #valueCount = 0
 
   async prepare(client: TikvClient): Promise<void> {
@@ -32,32 +32,32 @@ export class RegisterWorkload implements Workload {
     }
   }
 
-  async step({ client, random, strand }: WorkloadClient): Promise<void> {
-    const key = keyOf(strand)
+  async step({ client, random, lane }: WorkloadClient): Promise<void> {
+    const key = keyOf(lane)
     const history = this.#histories.get(key)!
-    const invokedAt = this.#moment++
+    const invokedAt = this.#logicalTime++
     let previous: string
     try {
       const readFrom = invokedAt % 3 === 0 ? 'follower' : 'leader'
       previous = textOf((await client.raw.get(key, { readFrom }))!)
-      history.push({ type: 'read', invokedAt, returnedAt: this.#moment++, value: previous })
+      history.push({ type: 'read', invokedAt, returnedAt: this.#logicalTime++, value: previous })
       this.counts.done++
     } catch (error) {
-      mayBeDone(error)
+      isOutcomeUnknown(error)
       this.counts.failed++
       return
     }
-    if (below(random, 3) === 0) return
+    if (randomBelow(random, 3) === 0) return
     const value = `v${++this.#valueCount}`
-    const swap = { type: 'swap', previous, value, invokedAt: this.#moment++ } as const
+    const swap = { type: 'swap', previous, value, invokedAt: this.#logicalTime++ } as const
     try {
       const result = await client.raw.compareAndSwap(key, { previous, value })
-      const returnedAt = this.#moment++
+      const returnedAt = this.#logicalTime++
       if (result.swapped) history.push({ ...swap, returnedAt })
       else history.push({ type: 'read', invokedAt: swap.invokedAt, returnedAt, value: textOf(result.previous!) })
       this.counts.done++
     } catch (error) {
-      if (mayBeDone(error)) {
+      if (isOutcomeUnknown(error)) {
         history.push({ ...swap, returnedAt: undefined })
         this.counts.unknown++
       } else this.counts.failed++
@@ -65,15 +65,15 @@ export class RegisterWorkload implements Workload {
   }
 
   async check(client: TikvClient): Promise<string[]> {
-    const broken: string[] = []
+    const violations: string[] = []
     for (const [key, history] of this.#histories) {
-      const invokedAt = this.#moment++
+      const invokedAt = this.#logicalTime++
       const value = textOf((await client.raw.get(key))!)
-      history.push({ type: 'read', invokedAt, returnedAt: this.#moment++, value })
-      const verdict = isLinearizable('start', history)
-      if (verdict !== undefined) broken.push(`register ${key} is not linearizable: ${verdict}`)
+      history.push({ type: 'read', invokedAt, returnedAt: this.#logicalTime++, value })
+      const verdict = findLinearizabilityViolation('start', history)
+      if (verdict !== undefined) violations.push(`register ${key} is not linearizable: ${verdict}`)
     }
-    return broken
+    return violations
   }
 }
 

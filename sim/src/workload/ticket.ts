@@ -1,6 +1,6 @@
 import type { TikvClient } from '@stratakv/client'
-import { below, type Timestamp } from '@stratakv/core'
-import { mayBeDone } from './failure.ts'
+import { randomBelow, type Timestamp } from '@stratakv/core'
+import { isOutcomeUnknown } from './failure.ts'
 import { maxLockWaitMs, textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 const seriesCount = 2
@@ -19,7 +19,7 @@ interface Attempt {
 export class TicketWorkload implements Workload {
   readonly name = 'ticket'
   readonly clientCount = 2
-  readonly strandCount = 2
+  readonly concurrency = 2
   readonly counts = { done: 0, failed: 0, unknown: 0 }
   readonly #attempts = new Map<Timestamp, Attempt>()
 
@@ -30,7 +30,7 @@ export class TicketWorkload implements Workload {
   }
 
   async step({ client, random }: WorkloadClient): Promise<void> {
-    const series = below(random, seriesCount)
+    const series = randomBelow(random, seriesCount)
     let last = { startTs: 0n, ticket: '' }
     try {
       await client.txn(
@@ -40,12 +40,12 @@ export class TicketWorkload implements Workload {
           txn.put(counterOf(series), `${number}`)
           txn.put(last.ticket, `${txn.startTs}`)
         },
-        { mode: 'pessimistic', lockWaitMs: maxLockWaitMs },
+        { mode: 'pessimistic', lockWaitTimeoutMs: maxLockWaitMs },
       )
       this.#attempts.set(last.startTs, { ticket: last.ticket, isAcknowledged: true })
       this.counts.done++
     } catch (error) {
-      if (mayBeDone(error)) {
+      if (isOutcomeUnknown(error)) {
         this.#attempts.set(last.startTs, { ticket: last.ticket, isAcknowledged: false })
         this.counts.unknown++
       } else this.counts.failed++
@@ -53,32 +53,35 @@ export class TicketWorkload implements Workload {
   }
 
   async check(client: TikvClient): Promise<string[]> {
-    const broken: string[] = []
+    const violations: string[] = []
     const snapshot = await client.snapshot()
     const found = new Map<string, string>()
     for await (const { key, value } of snapshot.scan({ start: 't/tick/', end: 't/tick0' })) {
       const [ticket, startTs] = [textOf(key), textOf(value)]
       found.set(ticket, startTs)
       const attempt = this.#attempts.get(BigInt(startTs))
-      if (attempt === undefined) broken.push(`${ticket} belongs to transaction ${startTs}, which was reported as failed`)
+      if (attempt === undefined)
+        violations.push(`${ticket} belongs to transaction ${startTs}, which was reported as failed`)
       else if (attempt.ticket !== ticket)
-        broken.push(`transaction ${startTs} took ${attempt.ticket}, but has ${ticket} too`)
+        violations.push(`transaction ${startTs} took ${attempt.ticket}, but has ${ticket} too`)
     }
     for (const [startTs, { ticket, isAcknowledged }] of this.#attempts) {
       const owner = found.get(ticket)
       if (isAcknowledged && owner !== `${startTs}`)
-        broken.push(`${ticket} of transaction ${startTs} is lost: ${owner ?? 'no transaction'} has it`)
+        violations.push(`${ticket} of transaction ${startTs} is lost: ${owner ?? 'no transaction'} has it`)
     }
     let ticketCount = 0
     for (let series = 0; series < seriesCount; series++) {
       const last = numberIn(await snapshot.get(counterOf(series)))
       ticketCount += last
       for (let number = 1; number <= last; number++) {
-        if (!found.has(ticketOf(series, number))) broken.push(`${ticketOf(series, number)} is missing, although the counter is ${last}`)
+        if (!found.has(ticketOf(series, number)))
+          violations.push(`${ticketOf(series, number)} is missing, although the counter is ${last}`)
       }
     }
-    if (found.size !== ticketCount) broken.push(`there are ${found.size} tickets, but the counters add up to ${ticketCount}`)
-    return broken
+    if (found.size !== ticketCount)
+      violations.push(`there are ${found.size} tickets, but the counters add up to ${ticketCount}`)
+    return violations
   }
 }
 

@@ -1,5 +1,5 @@
 import type { TikvClient } from '@stratakv/client'
-import { below, type Clock, type SeededRandom, sleep } from '@stratakv/core'
+import { type Clock, randomBelow, type SeededRandom, sleep } from '@stratakv/core'
 
 /**
  * Lock wait timeout of pessimistic transactions. Short, so that clients do not spend a whole round waiting for an
@@ -12,7 +12,7 @@ export interface WorkloadClient {
   /** From 1. */
   readonly id: number
   /** Index of this loop among the client's concurrent loops, from 0. */
-  readonly strand: number
+  readonly lane: number
   readonly client: TikvClient
   readonly clock: Clock
   readonly random: SeededRandom
@@ -25,13 +25,13 @@ export interface Workload {
   /**
    * Concurrent loops per client, so that a call that waits for one store does not block calls to others. Default: 1.
    */
-  readonly strandCount?: number
+  readonly concurrency?: number
   /** Finished operations, by outcome. */
   readonly counts: { done: number; failed: number; unknown: number }
   /** Runs once, before any fault. */
   prepare(client: TikvClient): Promise<void>
   /** Runs one operation. Throws only on a violation. */
-  step(by: WorkloadClient): Promise<void>
+  step(actor: WorkloadClient): Promise<void>
   /**
    * Consumes part of a finite backlog before `check`, and resolves to false once it is empty. Each call has a deadline
    * of its own, so that a stall fails the seed and a long backlog does not.
@@ -42,10 +42,10 @@ export interface Workload {
 }
 
 /** Runs operations sequentially until `isOver` returns true. */
-export async function runClient(workload: Workload, by: WorkloadClient, isOver: () => boolean): Promise<void> {
+export async function runClient(workload: Workload, actor: WorkloadClient, isOver: () => boolean): Promise<void> {
   while (!isOver()) {
-    await workload.step(by)
-    await sleep(by.clock, (5 + below(by.random, 100)) * (workload.strandCount ?? 1))
+    await workload.step(actor)
+    await sleep(actor.clock, (5 + randomBelow(actor.random, 100)) * (workload.concurrency ?? 1))
   }
 }
 

@@ -12,8 +12,8 @@ export async function transferLeadership(
   { from, to }: { readonly from: Peer; readonly to: Peer },
   maxWaitMs: number,
 ): Promise<boolean> {
-  const order = { type: 'transfer-leader', peer: to, peers: [to] } as const
-  if (!pd.scheduler.streams.send({ regionId, epoch, targetPeer: from, order })) return false
+  const step = { type: 'transfer-leader', peer: to, peers: [to] } as const
+  if (!pd.coordinator.streams.send({ regionId, epoch, targetPeer: from, step })) return false
   const leaderNow = () => pd.regions.byId(regionId)?.leader
   for (let waitedMs = 0; waitedMs < maxWaitMs && leaderNow()?.id !== to.id; waitedMs++) await clock.advance(1)
   return true

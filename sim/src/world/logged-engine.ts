@@ -16,8 +16,8 @@ import {
   parentDirectory,
 } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
-import type { EngineDebt } from './engine-debt.ts'
 import { decodeRecord, type EngineRecord, encodeRecord, recordHeaderBytes } from './engine-record.ts'
+import type { SimulatedCompaction } from './simulated-compaction.ts'
 import { type ReadWait, SlowSnapshot } from './slow-snapshot.ts'
 
 export interface LoggedEngineDeps {
@@ -26,7 +26,7 @@ export interface LoggedEngineDeps {
   /** Delays snapshot reads. Default: no delay. */
   readonly readWait?: ReadWait
   /** Stalls writes when compaction is behind. Default: no stalls. */
-  readonly debt?: EngineDebt
+  readonly backlog?: SimulatedCompaction
 }
 
 /**
@@ -99,18 +99,18 @@ class LoggedEngine implements KvEngine {
   readonly #file: File
   readonly #checksum: Checksum
   readonly #readWait: ReadWait | undefined
-  readonly flowSignals?: EngineDebt
+  readonly flowSignals?: SimulatedCompaction
   /** Serializes appends. */
   #tail: Promise<void> = Promise.resolve()
   #poison: Error | undefined
   #closing: Promise<void> | undefined
 
-  constructor(memory: KvEngine, file: File, { checksum, readWait, debt }: LoggedEngineDeps) {
+  constructor(memory: KvEngine, file: File, { checksum, readWait, backlog }: LoggedEngineDeps) {
     this.#memory = memory
     this.#file = file
     this.#checksum = checksum
     this.#readWait = readWait
-    if (debt !== undefined) this.flowSignals = debt
+    if (backlog !== undefined) this.flowSignals = backlog
   }
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
@@ -164,8 +164,8 @@ class LoggedEngine implements KvEngine {
     // Encode immediately, because the caller may reuse its buffers if this fails.
     const bytes = encodeRecord(record, this.#checksum)
     const appended = this.#tail.then(async () => {
-      if (record.type === 'write') await this.flowSignals?.take(record.batch)
-      this.#checkSound()
+      if (record.type === 'write') await this.flowSignals?.admit(record.batch)
+      this.#checkNotPoisoned()
       try {
         await this.#file.append([bytes])
       } catch (error) {
@@ -180,7 +180,7 @@ class LoggedEngine implements KvEngine {
   }
 
   async #sync(): Promise<void> {
-    this.#checkSound()
+    this.#checkNotPoisoned()
     try {
       await this.#file.sync('data')
     } catch (error) {
@@ -194,7 +194,7 @@ class LoggedEngine implements KvEngine {
     this.#memory.get('default', anyKey)
   }
 
-  #checkSound(): void {
+  #checkNotPoisoned(): void {
     if (this.#poison !== undefined) {
       throw new EnginePoisonedError('an earlier write failed half-way', { cause: this.#poison })
     }

@@ -1,12 +1,12 @@
 import {
-  below,
   type Clock,
   FileIoError,
   type FileSystem,
-  fraction,
   GiB,
   MiB,
   NoSpaceError,
+  randomBelow,
+  randomFraction,
   type SeededRandom,
   sleep,
 } from '@stratakv/core'
@@ -15,16 +15,16 @@ import { type FileCall, type FileOperation, InterceptedFileSystem } from '@strat
 import type { ProcessClock } from './process-clock.ts'
 
 /** The current behavior of one machine's disk. */
-export interface DiskMood {
+export interface DiskBehavior {
   /** Mean sync latency. */
   syncMs: number
   /** Probability that a write or sync fails with EIO or ENOSPC. */
-  failing: number
+  errorRate: number
   /**
    * Probability that a sync fails with EIO although the bytes are durable: the process cannot distinguish this from a
    * real failure.
    */
-  failingLate: number
+  lateSyncErrorRate: number
   /** Mean latency of an engine read. */
   readMs: number
   /** Compaction throughput. 0 stalls compaction. */
@@ -34,27 +34,34 @@ export interface DiskMood {
 }
 
 /** A disk without faults. */
-export const soundDisk: DiskMood = {
+export const healthyDisk: DiskBehavior = {
   syncMs: 0.5,
-  failing: 0,
-  failingLate: 0,
+  errorRate: 0,
+  lateSyncErrorRate: 0,
   readMs: 0,
   compactionBytesPerSecond: MiB(20),
   availableBytes: GiB(100),
 }
 
-const changing: ReadonlySet<FileOperation> = new Set(['write', 'append', 'allocate', 'sync', 'syncDirectory', 'rename'])
-const syncing: ReadonlySet<FileOperation> = new Set(['sync', 'syncDirectory'])
+const mutatingOperations: ReadonlySet<FileOperation> = new Set([
+  'write',
+  'append',
+  'allocate',
+  'sync',
+  'syncDirectory',
+  'rename',
+])
+const syncOperations: ReadonlySet<FileOperation> = new Set(['sync', 'syncDirectory'])
 
 /** The disk of one machine. It outlives the processes that use it, in the state in which a power cut leaves it. */
 export class MachineDisk {
-  readonly #world: Clock
+  readonly #worldClock: Clock
   readonly #random: SeededRandom
   #disk: MemoryDisk
-  readonly mood: DiskMood = { ...soundDisk }
+  readonly behavior: DiskBehavior = { ...healthyDisk }
 
-  constructor(world: Clock, random: SeededRandom) {
-    this.#world = world
+  constructor(worldClock: Clock, random: SeededRandom) {
+    this.#worldClock = worldClock
     this.#random = random
     this.#disk = createMemoryDisk({ random: random.fork('disk') })
   }
@@ -65,23 +72,28 @@ export class MachineDisk {
     return new InterceptedFileSystem(disk, async (call, run) => {
       if (clock.isKilled) return new Promise(() => {})
       const isFailing =
-        this.mood.failing > 0 && changing.has(call.operation) && fraction(this.#random) < this.mood.failing
-      if (syncing.has(call.operation)) await sleep(this.#world, this.mood.syncMs * (0.5 + fraction(this.#random)))
+        this.behavior.errorRate > 0 &&
+        mutatingOperations.has(call.operation) &&
+        randomFraction(this.#random) < this.behavior.errorRate
+      if (syncOperations.has(call.operation))
+        await sleep(this.#worldClock, this.behavior.syncMs * (0.5 + randomFraction(this.#random)))
       if (clock.isKilled) return new Promise(() => {})
       if (isFailing) throw this.#failure(call)
       const result = await run()
       const isFailingLate =
-        this.mood.failingLate > 0 && syncing.has(call.operation) && fraction(this.#random) < this.mood.failingLate
+        this.behavior.lateSyncErrorRate > 0 &&
+        syncOperations.has(call.operation) &&
+        randomFraction(this.#random) < this.behavior.lateSyncErrorRate
       if (isFailingLate) throw new FileIoError(call.path, call.operation, 'EIO')
-      if (syncing.has(call.operation)) await sleep(clock, 0)
+      if (syncOperations.has(call.operation)) await sleep(clock, 0)
       return clock.isKilled ? new Promise(() => {}) : result
     })
   }
 
   /** The delay of one engine read; `undefined` if there is none. */
-  reading(clock: ProcessClock): Promise<void> | undefined {
-    if (this.mood.readMs === 0) return undefined
-    return sleep(clock, this.mood.readMs * 2 * fraction(this.#random))
+  readDelay(clock: ProcessClock): Promise<void> | undefined {
+    if (this.behavior.readMs === 0) return undefined
+    return sleep(clock, this.behavior.readMs * 2 * randomFraction(this.#random))
   }
 
   /** Simulates a power cut: unsynced data is kept, lost or torn. The process must have been killed. */
@@ -91,7 +103,7 @@ export class MachineDisk {
 
   #failure(call: FileCall): Error {
     // A full disk fails operations that need space, but not a sync.
-    if (!syncing.has(call.operation) && below(this.#random, 3) === 0) return new NoSpaceError(call.path)
+    if (!syncOperations.has(call.operation) && randomBelow(this.#random, 3) === 0) return new NoSpaceError(call.path)
     return new FileIoError(call.path, call.operation, 'EIO')
   }
 }

@@ -1,17 +1,17 @@
-import { below, type Clock, fraction, type SeededRandom } from '@stratakv/core'
+import { type Clock, randomBelow, randomFraction, type SeededRandom } from '@stratakv/core'
 
 /** A machine on the network: `store-1`, `client-2`, `pd`. */
 export type Host = string
 
 /** The current behavior of the network. */
-export interface NetworkMood {
+export interface NetworkBehavior {
   /** Mean one-way latency. */
   latencyMs: number
   /** Probabilities, from 0 to 1. */
-  dropping: number
-  doubling: number
+  dropRate: number
+  duplicateRate: number
   /** Probability that a message takes a hundred times as long, so that later ones overtake it. */
-  straggling: number
+  stragglerRate: number
 }
 
 /** Faults of single RPCs, by gRPC path. Healing leaves them in place. */
@@ -29,7 +29,7 @@ export class Network {
   readonly clock: Clock
   readonly #random: SeededRandom
   readonly #cut = new Set<string>()
-  readonly mood: NetworkMood = { latencyMs: 0.5, dropping: 0, doubling: 0, straggling: 0 }
+  readonly behavior: NetworkBehavior = { latencyMs: 0.5, dropRate: 0, duplicateRate: 0, stragglerRate: 0 }
   readonly rpcFaults: RpcFaults = {}
   sentCount = 0
 
@@ -44,14 +44,14 @@ export class Network {
   }
 
   /** Drops all messages between the two sides. */
-  part(side: readonly Host[], other: readonly Host[]): void {
+  partition(side: readonly Host[], other: readonly Host[]): void {
     this.cut(side, other)
     this.cut(other, side)
   }
 
   heal(): void {
     this.#cut.clear()
-    Object.assign(this.mood, { latencyMs: 0.5, dropping: 0, doubling: 0, straggling: 0 })
+    Object.assign(this.behavior, { latencyMs: 0.5, dropRate: 0, duplicateRate: 0, stragglerRate: 0 })
   }
 
   isCut(from: Host, to: Host): boolean {
@@ -59,15 +59,17 @@ export class Network {
   }
 
   /** The delays after which copies of a message arrive: none, one or two. */
-  fate(from: Host, to: Host): number[] {
+  drawDelays(from: Host, to: Host): number[] {
     this.sentCount++
-    if (this.isCut(from, to) || fraction(this.#random) < this.mood.dropping) return []
-    return fraction(this.#random) < this.mood.doubling ? [this.delayMs(), this.delayMs()] : [this.delayMs()]
+    if (this.isCut(from, to) || randomFraction(this.#random) < this.behavior.dropRate) return []
+    return randomFraction(this.#random) < this.behavior.duplicateRate
+      ? [this.delayMs(), this.delayMs()]
+      : [this.delayMs()]
   }
 
   /** Draws the latency of one message. */
   delayMs(): number {
-    const factor = fraction(this.#random) < this.mood.straggling ? 100 : 1
-    return this.mood.latencyMs * factor * (0.2 + below(this.#random, 160) / 100)
+    const factor = randomFraction(this.#random) < this.behavior.stragglerRate ? 100 : 1
+    return this.behavior.latencyMs * factor * (0.2 + randomBelow(this.#random, 160) / 100)
   }
 }

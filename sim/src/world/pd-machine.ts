@@ -5,7 +5,7 @@ import {
   type PlacementConfig,
   PlacementDriverMember,
 } from '@stratakv/pd-scheduler'
-import { memberServices, pdServices } from '@stratakv/pd-scheduler/edge'
+import { memberServices, pdServices } from '@stratakv/pd-scheduler/service'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { MachineDisk } from './machine-disk.ts'
 import type { Host } from './network.ts'
@@ -13,7 +13,7 @@ import { ProcessClock, type ProcessClockOptions } from './process-clock.ts'
 import type { SimulatedServers } from './simulated-rpc.ts'
 
 export interface PdMachineDeps {
-  readonly world: Clock
+  readonly worldClock: Clock
   readonly random: SeededRandom
   readonly servers: SimulatedServers
   readonly placement: Partial<PlacementConfig>
@@ -55,8 +55,8 @@ export class PdMachine {
     this.#deps = deps
     this.#options = options
     this.group = options.group
-    this.disk = new MachineDisk(deps.world, deps.random.fork(`${options.host} disk`))
-    this.#clock = new ProcessClock(deps.world, options.clock)
+    this.disk = new MachineDisk(deps.worldClock, deps.random.fork(`${options.host} disk`))
+    this.#clock = new ProcessClock(deps.worldClock, options.clock)
     this.#clock.kill()
   }
 
@@ -88,10 +88,10 @@ export class PdMachine {
   /** Does nothing when the machine is up. Never rejects: see `failures`. */
   async start(): Promise<void> {
     if (!this.#clock.isKilled || this.#isRetired) return
-    const clock = new ProcessClock(this.#deps.world, this.#options.clock)
+    const clock = new ProcessClock(this.#deps.worldClock, this.#options.clock)
     this.#clock = clock
     try {
-      const running = await (this.group === undefined ? this.#openAlone(clock) : this.#openMember(clock))
+      const running = await (this.group === undefined ? this.#openStandalone(clock) : this.#openMember(clock))
       if (clock.isKilled) running.stopServing()
       else this.#running = running
     } catch (error) {
@@ -124,7 +124,7 @@ export class PdMachine {
     return { fs: this.disk.openedBy(clock), clock, random, telemetry: noTelemetry() }
   }
 
-  async #openAlone(clock: ProcessClock): Promise<PdProcess> {
+  async #openStandalone(clock: ProcessClock): Promise<PdProcess> {
     const deps = this.#depsOf(clock)
     const driver = await openPlacementDriver(deps, this.#driverOptions)
     return { current: () => driver, stopServing: this.#serve(clock, pdServices(driver, deps)) }

@@ -22,6 +22,6 @@ export function regionKey(apiVersion: ApiVersionName, mode: KeyspaceMode, text: 
  * A split key. In API V1, raw and transactional keys share regions, so the boundary is always a raw key, which does not
  * decode as a transactional key.
  */
-export function borderKey(apiVersion: ApiVersionName, mode: KeyspaceMode, text: string): Uint8Array {
+export function boundaryKey(apiVersion: ApiVersionName, mode: KeyspaceMode, text: string): Uint8Array {
   return regionKey(apiVersion, apiVersion === 'V2' ? mode : 'raw', text)
 }

@@ -2,8 +2,8 @@ import { type ClientDeps, createClient, type TikvClient } from '@stratakv/client
 import {
   type ApiVersionName,
   type Checksum,
-  fraction,
   noTelemetry,
+  randomFraction,
   type SeededRandom,
   type StoreId,
 } from '@stratakv/core'
@@ -12,16 +12,16 @@ import type { EmbeddedPlacementDriver, PlacementConfig } from '@stratakv/pd-sche
 import { type Config, completeConfig, type Logger } from '@stratakv/server'
 import { type SimulatedClock, simulatedClock } from '@stratakv/testkit'
 import { createChecksum, createKernels } from '@stratakv/wasm'
-import { TimestampWatch } from '../check/timestamps.ts'
+import { TimestampChecker } from '../check/timestamps.ts'
 import { type LimitValues, setLimits } from '../limits.ts'
 import { type Host, Network } from './network.ts'
 import { PdMachine, pdAddressOf } from './pd-machine.ts'
 import { ProcessClock } from './process-clock.ts'
+import { RaftMessageChecker } from './raft-message-checker.ts'
 import { clientOptionsOf } from './region-keys.ts'
 import { SimulatedServers } from './simulated-rpc.ts'
 import { StoreMachine, type StoreTuning } from './simulated-store.ts'
 import { StoreLinks } from './store-link.ts'
-import { WireWatch } from './wire-watch.ts'
 
 export interface SimulatedClusterOptions extends StoreTuning {
   readonly storeCount: number
@@ -60,11 +60,11 @@ export class SimulatedCluster {
   readonly network: Network
   readonly servers: SimulatedServers
   readonly links: StoreLinks
-  readonly wire = new WireWatch(this.checksum)
+  readonly wire = new RaftMessageChecker(this.checksum)
   readonly machines: readonly StoreMachine[]
   readonly clients: ClientProcess[] = []
   readonly pdMachines: PdMachine[]
-  readonly timestamps = new TimestampWatch()
+  readonly timestamps = new TimestampChecker()
   /** The API version of the stores and the clients. */
   readonly apiVersion: ApiVersionName
   readonly #random: SeededRandom
@@ -81,11 +81,11 @@ export class SimulatedCluster {
     this.apiVersion = options.config['storage.api-version'] === 2 ? 'V2' : 'V1'
     this.network = new Network(this.clock, random.fork('network'))
     this.servers = new SimulatedServers(this.network)
-    this.links = new StoreLinks(this.network, (from, to, message) => this.wire.see(from, to, message))
+    this.links = new StoreLinks(this.network, (from, to, message) => this.wire.observe(from, to, message))
     this.pdMachines = this.#makePdMachines()
     this.#pdEndpoints = this.pdMachines.map(({ host }) => pdAddressOf(host))
     const config = { ...completeConfig(options.config), ...options.uncheckedConfig }
-    const deps = { ...this, world: this.clock, logger: options.logger, config, pdEndpoints: this.#pdEndpoints }
+    const deps = { ...this, worldClock: this.clock, logger: options.logger, config, pdEndpoints: this.#pdEndpoints }
     this.machines = Array.from({ length: options.storeCount }, (_, at) => {
       const own = random.fork(`store ${at + 1}`)
       return new StoreMachine({ ...deps, random: own, tuning: options }, at + 1, this.#clockOf(own.fork('clock')))
@@ -95,7 +95,7 @@ export class SimulatedCluster {
   #makePdMachines(): PdMachine[] {
     const { pdCount, placement } = this.#options
     const random = this.#random
-    const deps = { world: this.clock, random, servers: this.servers, placement }
+    const deps = { worldClock: this.clock, random, servers: this.servers, placement }
     if (pdCount === 1) return [new PdMachine(deps, { host: 'pd', clock: { rate: 1, wallOffsetMs: 0 } })]
     const group = Array.from({ length: pdCount }, (_, at) => `pd-${at + 1}`)
     return group.map((host) => new PdMachine(deps, { host, group, clock: this.#clockOf(random.fork(`${host} clock`)) }))
@@ -104,7 +104,7 @@ export class SimulatedCluster {
   /** A PD machine on this network that is neither started nor part of the cluster. */
   newPdMachine(host: Host): PdMachine {
     const random = this.#random.fork(`${host} at ${this.clock.now()}`)
-    const deps = { world: this.clock, random, servers: this.servers, placement: this.#options.placement }
+    const deps = { worldClock: this.clock, random, servers: this.servers, placement: this.#options.placement }
     return new PdMachine(deps, { host, clock: this.#clockOf(random.fork('clock')) })
   }
 
@@ -153,9 +153,9 @@ export class SimulatedCluster {
   }
 
   /** Cuts the power of all PD machines, and restarts them after `downMs`. Advances the clock. */
-  async restartPd(awayMs = 0): Promise<void> {
+  async restartPd(downMs = 0): Promise<void> {
     for (const machine of this.pdMachines) machine.crash()
-    await this.clock.advance(awayMs)
+    await this.clock.advance(downMs)
     await this.clock.settle(Promise.all(this.pdMachines.map((machine) => machine.start())), 60_000)
   }
 
@@ -183,7 +183,7 @@ export class SimulatedCluster {
   }
 
   #clockOf(random: SeededRandom): { rate: number; wallOffsetMs: number } {
-    const spread = () => fraction(random) * 2 - 1
+    const spread = () => randomFraction(random) * 2 - 1
     return {
       rate: 1 + spread() * this.#options.maxDrift,
       wallOffsetMs: Math.round(spread() * this.maxWallOffsetMs),

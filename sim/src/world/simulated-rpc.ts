@@ -18,7 +18,7 @@ import type { ProcessClock } from './process-clock.ts'
 const silenceMs = 1000
 
 /** A process that serves calls. */
-interface Served {
+interface ServerProcess {
   readonly host: Host
   readonly process: ProcessClock
 }
@@ -27,14 +27,14 @@ interface Served {
 export class SimulatedServers {
   readonly #network: Network
   readonly #servers = new InProcessServers()
-  readonly #served = new Map<string, Served>()
+  readonly #served = new Map<string, ServerProcess>()
 
   constructor(network: Network) {
     this.#network = network
   }
 
   /** Serves `methods` at the address while the process is running. Returns a function that stops serving. */
-  serve(address: string, served: Served, methods: readonly MethodBinding[]): () => void {
+  serve(address: string, served: ServerProcess, methods: readonly MethodBinding[]): () => void {
     const server = this.#servers.serve(
       address,
       methods.map((method) => whileRunning(method, served.process)),
@@ -66,22 +66,22 @@ function whileRunning(binding: MethodBinding, process: ProcessClock): MethodBind
     ...binding,
     async handle(request, call) {
       await process.running()
-      const answer = await handle(request, call)
+      const response = await handle(request, call)
       await process.running()
-      return answer
+      return response
     },
   }
 }
 
-interface SimulatedRpcDeps extends Served {
+interface SimulatedRpcDeps extends ServerProcess {
   readonly network: Network
   readonly inner: Rpc
-  readonly at: (address: string) => Served | undefined
+  readonly at: (address: string) => ServerProcess | undefined
 }
 
 class SimulatedRpc implements Rpc {
   // Each call is one simulated message, so batching gains nothing.
-  readonly supports = { batchingPays: false }
+  readonly supports = { prefersBatching: false }
   readonly #deps: SimulatedRpcDeps
   #isClosed = false
 
@@ -101,7 +101,9 @@ class SimulatedRpc implements Rpc {
     if (signal?.aborted) throw cancelled()
     return new Promise<Res>((resolve, reject) => {
       const timer =
-        timeoutMs === undefined ? undefined : process.after(timeoutMs, () => end(() => reject(late(timeoutMs))))
+        timeoutMs === undefined
+          ? undefined
+          : process.after(timeoutMs, () => end(() => reject(deadlineExceeded(timeoutMs))))
       const onAbort = () => end(() => reject(cancelled()))
       const end = (settle: () => void) => {
         timer?.cancel()
@@ -110,7 +112,7 @@ class SimulatedRpc implements Rpc {
       }
       signal?.addEventListener('abort', onAbort)
       this.#deliver(address, method, request, options).then(
-        (answer) => end(() => resolve(answer)),
+        (response) => end(() => resolve(response)),
         (error) => end(() => reject(error)),
       )
     })
@@ -126,9 +128,9 @@ class SimulatedRpc implements Rpc {
     const target = at(address)
     if (target === undefined) {
       await sleep(process, network.delayMs())
-      throw broken(`connection refused: ${address}`)
+      throw unavailable(`connection refused: ${address}`)
     }
-    await this.#travel(host, target.host)
+    await this.#transmit(host, target.host)
     const lateCopies = network.rpcFaults.lateCopies?.(method.path)
     if (lateCopies !== undefined) {
       for (const lateMs of lateCopies) {
@@ -139,29 +141,29 @@ class SimulatedRpc implements Rpc {
           .catch(() => {})
       }
       await process.running()
-      throw broken(`the connection to ${address} was reset`)
+      throw unavailable(`the connection to ${address} was reset`)
     }
     const delayMs = network.rpcFaults.requestDelayMs?.(method.path) ?? 0
     if (delayMs > 0) await sleep(network.clock, delayMs)
     // Both sides may have changed meanwhile.
-    const answer = await Promise.resolve(inner.unary(address, method, request, options)).catch(
+    const response = await Promise.resolve(inner.unary(address, method, request, options)).catch(
       async (error: unknown) => {
         await sleep(network.clock, network.delayMs())
         await process.running()
         throw error
       },
     )
-    await this.#travel(target.host, host)
+    await this.#transmit(target.host, host)
     await process.running()
-    return answer
+    return response
   }
 
-  async #travel(from: Host, to: Host): Promise<void> {
+  async #transmit(from: Host, to: Host): Promise<void> {
     const { network, process } = this.#deps
-    const [delayMs] = network.fate(from, to)
+    const [delayMs] = network.drawDelays(from, to)
     if (delayMs !== undefined) return sleep(network.clock, delayMs)
     await sleep(process, silenceMs)
-    throw broken(`the connection between ${from} and ${to} timed out`)
+    throw unavailable(`the connection between ${from} and ${to} timed out`)
   }
 
   stream<Req, Res>(
@@ -186,7 +188,7 @@ class SimulatedRpc implements Rpc {
 class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
   readonly #inner: RpcCallStream<Req, Res>
   readonly #near: SimulatedRpcDeps
-  readonly #far: Served
+  readonly #far: ServerProcess
   readonly #path: string
   readonly #arrivals = { near: 0, far: 0 }
   /**
@@ -198,7 +200,7 @@ class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
   #isOver = false
   #ended: ((error: RpcStatusError | undefined) => void) | undefined
 
-  constructor(inner: RpcCallStream<Req, Res>, near: SimulatedRpcDeps, far: Served, path: string) {
+  constructor(inner: RpcCallStream<Req, Res>, near: SimulatedRpcDeps, far: ServerProcess, path: string) {
     this.#path = path
     this.#inner = inner
     this.#near = near
@@ -206,19 +208,19 @@ class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
   }
 
   write(message: Req): boolean {
-    this.#carry('far', () => this.#inner.write(message))
+    this.#transmit('far', () => this.#inner.write(message))
     return true
   }
 
   onDrain(): void {}
 
   onMessage(receive: (message: Res) => void): void {
-    this.#inner.onMessage((message) => this.#carry('near', () => receive(message)))
+    this.#inner.onMessage((message) => this.#transmit('near', () => receive(message)))
   }
 
   onEnd(notify: (error: RpcStatusError | undefined) => void): void {
     this.#ended = notify
-    this.#inner.onEnd((error) => this.#carry('near', () => this.#end(error)))
+    this.#inner.onEnd((error) => this.#transmit('near', () => this.#end(error)))
   }
 
   pause(): void {
@@ -230,19 +232,19 @@ class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
   }
 
   halfClose(): void {
-    this.#carry('far', () => this.#inner.halfClose())
+    this.#transmit('far', () => this.#inner.halfClose())
   }
 
   cancel(): void {
     this.#inner.cancel()
   }
 
-  #carry(to: 'near' | 'far', deliver: () => void): void {
+  #transmit(to: 'near' | 'far', deliver: () => void): void {
     if (this.#isOver || this.#hasLost[to]) return
     const { network, host } = this.#near
     const [source, target] = to === 'far' ? [host, this.#far.host] : [this.#far.host, host]
     const process = to === 'far' ? this.#far.process : this.#near.process
-    const [delayMs] = network.fate(source, target)
+    const [delayMs] = network.drawDelays(source, target)
     const now = network.clock.now()
     if (delayMs === undefined) {
       this.#hasLost[to] = true
@@ -262,7 +264,7 @@ class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
 
   #break(): void {
     if (this.#isOver) return
-    this.#end(broken('the stream broke'))
+    this.#end(unavailable('the stream broke'))
     this.#inner.cancel()
   }
 
@@ -272,11 +274,11 @@ class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
   }
 }
 
-function broken(why: string): RpcStatusError {
-  return new RpcStatusError(rpcStatus.unavailable, why)
+function unavailable(reason: string): RpcStatusError {
+  return new RpcStatusError(rpcStatus.unavailable, reason)
 }
 
-function late(timeoutMs: number): RpcStatusError {
+function deadlineExceeded(timeoutMs: number): RpcStatusError {
   return new RpcStatusError(rpcStatus.deadlineExceeded, `no response within ${timeoutMs} ms`)
 }
 

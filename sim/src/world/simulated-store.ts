@@ -2,9 +2,9 @@ import {
   type Checksum,
   type Clock,
   type ClusterId,
-  fraction,
   type KvEngine,
   type Rpc,
+  randomFraction,
   type SeededRandom,
   type StoreId,
   sleep,
@@ -21,11 +21,11 @@ import {
   storeMethods,
 } from '@stratakv/server'
 import { pick } from '../pick.ts'
-import { EngineDebt } from './engine-debt.ts'
 import { openLoggedEngine } from './logged-engine.ts'
-import { MachineDisk, soundDisk } from './machine-disk.ts'
+import { healthyDisk, MachineDisk } from './machine-disk.ts'
 import type { Host } from './network.ts'
 import { ProcessClock, type ProcessClockOptions } from './process-clock.ts'
+import { SimulatedCompaction } from './simulated-compaction.ts'
 import type { SimulatedServers } from './simulated-rpc.ts'
 import type { StoreLinks } from './store-link.ts'
 
@@ -46,7 +46,7 @@ export interface StoreTuning {
 
 export interface StoreMachineDeps {
   readonly tuning: StoreTuning
-  readonly world: Clock
+  readonly worldClock: Clock
   readonly random: SeededRandom
   readonly servers: SimulatedServers
   readonly links: StoreLinks
@@ -86,8 +86,8 @@ export class StoreMachine {
     this.host = `store-${at}`
     this.#deps = deps
     this.#clockOptions = clockOptions
-    this.disk = new MachineDisk(deps.world, deps.random.fork('disk'))
-    this.#clock = new ProcessClock(deps.world, clockOptions)
+    this.disk = new MachineDisk(deps.worldClock, deps.random.fork('disk'))
+    this.#clock = new ProcessClock(deps.worldClock, clockOptions)
     this.#clock.kill()
   }
 
@@ -103,7 +103,7 @@ export class StoreMachine {
   start(): void {
     this.#exitFailed()
     if (!this.#clock.isKilled) return
-    const clock = new ProcessClock(this.#deps.world, this.#clockOptions)
+    const clock = new ProcessClock(this.#deps.worldClock, this.#clockOptions)
     this.#clock = clock
     this.#open(clock).catch((error: unknown) => this.#stopped(clock, error as Error))
   }
@@ -133,8 +133,8 @@ export class StoreMachine {
       {
         fileSystem,
         checksum,
-        readWait: () => this.disk.reading(clock),
-        debt: new EngineDebt(this.disk, clock),
+        readWait: () => this.disk.readDelay(clock),
+        backlog: new SimulatedCompaction(this.disk, clock),
       },
       '/db',
     )
@@ -154,11 +154,11 @@ export class StoreMachine {
         engine,
         logEngine,
         diskSpace: async () => ({
-          capacityBytes: soundDisk.availableBytes,
-          availableBytes: this.disk.mood.availableBytes,
+          capacityBytes: healthyDisk.availableBytes,
+          availableBytes: this.disk.behavior.availableBytes,
         }),
         ...(maxPollDelayMs !== undefined && {
-          schedule: (poll: () => void) => void clock.after(fraction(random) * maxPollDelayMs, poll),
+          schedule: (poll: () => void) => void clock.after(randomFraction(random) * maxPollDelayMs, poll),
         }),
         transport: ({ storeId }) => {
           this.storeId = storeId
@@ -204,7 +204,7 @@ export class StoreMachine {
     if (clock !== this.#clock || clock.isKilled) return
     this.failures.push(error)
     this.crash()
-    this.#deps.world.after(restartDelayMs, () => this.start())
+    this.#deps.worldClock.after(restartDelayMs, () => this.start())
   }
 
   /**
@@ -231,7 +231,7 @@ export class StoreMachine {
     const timeoutMs = this.#deps.config['server.graceful-shutdown-timeout']
     let waitedMs = 0
     // Wait in steps: a paused process must not count as slow, and the disk can become slow at any time.
-    while (waitedMs < timeoutMs + closingSpareMs + closingSyncCount * this.disk.mood.syncMs) {
+    while (waitedMs < timeoutMs + closingSpareMs + closingSyncCount * this.disk.behavior.syncMs) {
       await sleep(clock, 100)
       waitedMs += 100
     }

@@ -17,11 +17,11 @@ export class SlowSnapshot implements EngineSnapshot {
   }
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
-    return late(this.#inner.get(cf, key), this.#wait)
+    return delayed(this.#inner.get(cf, key), this.#wait)
   }
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]> {
-    return late(this.#inner.getMany(cf, keys), this.#wait)
+    return delayed(this.#inner.getMany(cf, keys), this.#wait)
   }
 
   iterate(cf: ColumnFamily, options?: IterateOptions): EngineIterator {
@@ -56,19 +56,19 @@ class SlowIterator implements EngineIterator {
   }
 
   seek(key: Uint8Array): MaybePromise<boolean> {
-    return late(this.#inner.seek(key), this.#wait)
+    return delayed(this.#inner.seek(key), this.#wait)
   }
 
   seekForPrev(key: Uint8Array): MaybePromise<boolean> {
-    return late(this.#inner.seekForPrev(key), this.#wait)
+    return delayed(this.#inner.seekForPrev(key), this.#wait)
   }
 
   seekToFirst(): MaybePromise<boolean> {
-    return late(this.#inner.seekToFirst(), this.#wait)
+    return delayed(this.#inner.seekToFirst(), this.#wait)
   }
 
   seekToLast(): MaybePromise<boolean> {
-    return late(this.#inner.seekToLast(), this.#wait)
+    return delayed(this.#inner.seekToLast(), this.#wait)
   }
 
   next(): MaybePromise<boolean> {
@@ -84,8 +84,8 @@ class SlowIterator implements EngineIterator {
   }
 }
 
-function late<T>(answer: MaybePromise<T>, wait: ReadWait): MaybePromise<T> {
+function delayed<T>(result: MaybePromise<T>, wait: ReadWait): MaybePromise<T> {
   const waiting = wait()
-  if (waiting === undefined) return answer
-  return waiting.then(() => answer)
+  if (waiting === undefined) return result
+  return waiting.then(() => result)
 }

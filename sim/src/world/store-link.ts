@@ -1,7 +1,7 @@
 import {
   assert,
   type SnapshotChunks,
-  SnapshotCutError,
+  SnapshotInterruptedError,
   type SnapshotOutcome,
   type StoreId,
   sleep,
@@ -17,16 +17,16 @@ import type { ProcessClock } from './process-clock.ts'
 const maxSnapshotCount = 8
 
 /** Observes every message that a store sends to another. */
-export type MessageWatch = (from: StoreId, to: StoreId, message: Uint8Array) => void
+export type MessageListener = (from: StoreId, to: StoreId, message: Uint8Array) => void
 
 /** The stores that can be reached over a {@link Network}. */
 export class StoreLinks {
   readonly #network: Network
   readonly #links = new Map<StoreId, StoreLink>()
-  readonly #watch: MessageWatch
+  readonly #watch: MessageListener
   snapshotCount = 0
 
-  constructor(network: Network, watch: MessageWatch = () => {}) {
+  constructor(network: Network, watch: MessageListener = () => {}) {
     this.#network = network
     this.#watch = watch
   }
@@ -52,7 +52,7 @@ interface StoreLinkDeps {
   readonly network: Network
   readonly peers: Map<StoreId, StoreLink>
   readonly owner: StoreLinks
-  readonly watch: MessageWatch
+  readonly watch: MessageListener
 }
 
 class StoreLink implements Transport {
@@ -88,11 +88,11 @@ class StoreLink implements Transport {
     // A missing connection is detected, but a message lost by the network is not.
     if (target === undefined || !target.#isUp) {
       this.#counts = { ...this.#counts, droppedCount: this.#counts.droppedCount + 1 }
-      process.after(0, () => this.#tellUnreachable(to))
+      process.after(0, () => this.#reportUnreachable(to))
       return true
     }
     this.#counts = { ...this.#counts, sentCount: this.#counts.sentCount + 1 }
-    for (const delayMs of network.fate(host, target.#deps.host)) {
+    for (const delayMs of network.drawDelays(host, target.#deps.host)) {
       // Copy, as a real network would, so that the receiver cannot modify the sender's bytes.
       const bytes = message.slice()
       network.clock.after(delayMs, () => target.#deps.process.deliver(() => target.#receive(this.storeId, bytes)))
@@ -115,17 +115,17 @@ class StoreLink implements Transport {
       await sleep(this.#deps.process, this.#deps.network.delayMs())
       const target = this.#deps.peers.get(to)
       if (target === undefined || !target.#isUp || this.#deps.network.isCut(this.#deps.host, target.#deps.host)) {
-        this.#tellUnreachable(to)
+        this.#reportUnreachable(to)
         return 'unreachable'
       }
       this.#deps.owner.snapshotCount++
-      return await this.#handOver(target, header, content)
+      return await this.#transferSnapshot(target, header, content)
     } finally {
       this.#sendingCount--
     }
   }
 
-  async #handOver(target: StoreLink, header: Uint8Array, content: SnapshotChunks): Promise<SnapshotOutcome> {
+  async #transferSnapshot(target: StoreLink, header: Uint8Array, content: SnapshotChunks): Promise<SnapshotOutcome> {
     const { network, host, process } = this.#deps
     let hasSourceFailed = false
     const isBroken = () => !this.#isUp || !target.#isUp || network.isCut(host, target.#deps.host)
@@ -134,13 +134,13 @@ class StoreLink implements Transport {
       try {
         for await (const chunk of content.open()) {
           await sleep(network.clock, network.delayMs())
-          if (isBroken()) throw new SnapshotCutError(self.storeId)
+          if (isBroken()) throw new SnapshotInterruptedError(self.storeId)
           yield chunk.slice()
         }
       } catch (cause) {
-        if (cause instanceof SnapshotCutError) throw cause
+        if (cause instanceof SnapshotInterruptedError) throw cause
         hasSourceFailed = true
-        throw new SnapshotCutError(self.storeId, { cause })
+        throw new SnapshotInterruptedError(self.storeId, { cause })
       }
     }
     let cut: () => void = () => {}
@@ -150,14 +150,14 @@ class StoreLink implements Transport {
     for (const side of [this, target]) side.#cuts.add(cut)
     try {
       await target.#deps.process.running()
-      const taking = target.#receiver!.onSnapshot(this.storeId, header.slice(), chunks()).then(
-        (): SnapshotOutcome => 'taken',
+      const receiving = target.#receiver!.onSnapshot(this.storeId, header.slice(), chunks()).then(
+        (): SnapshotOutcome => 'accepted',
         (error: unknown): SnapshotOutcome => {
           if (hasSourceFailed) return 'source-failed'
-          return error instanceof SnapshotCutError ? 'unreachable' : 'refused'
+          return error instanceof SnapshotInterruptedError ? 'unreachable' : 'rejected'
         },
       )
-      const outcome = await Promise.race([taking, isCut])
+      const outcome = await Promise.race([receiving, isCut])
       await process.running()
       return outcome
     } finally {
@@ -179,11 +179,11 @@ class StoreLink implements Transport {
     if (this.#isUp) this.#receiver!.onMessage(from, bytes)
   }
 
-  #tellUnreachable(storeId: StoreId): void {
+  #reportUnreachable(storeId: StoreId): void {
     if (!this.#isUp) return
     const now = this.#deps.process.now()
-    const toldAt = this.#unreachableAt.get(storeId)
-    if (toldAt !== undefined && now - toldAt < unreachableIntervalMs) return
+    const reportedAt = this.#unreachableAt.get(storeId)
+    if (reportedAt !== undefined && now - reportedAt < unreachableIntervalMs) return
     this.#unreachableAt.set(storeId, now)
     this.#receiver!.onUnreachable(storeId)
   }

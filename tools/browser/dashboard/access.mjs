@@ -8,7 +8,7 @@ import { startPlayground } from '../playground.mjs'
 
 const command = fileURLToPath(new URL('../../../packages/stratakv/dist/main.js', import.meta.url))
 
-export default async function visitAccess({ page, say, picture, checkAccess }) {
+export default async function visitAccess({ page, fail, screenshot, checkAccessibility }) {
   // A cluster of its own: the store that joins it is gone afterwards, and other visits would find it missing.
   const cluster = await startPlayground(['--stores', '2', '--memory'])
   const store = await startExposedStore(cluster.pd)
@@ -23,28 +23,29 @@ export default async function visitAccess({ page, say, picture, checkAccess }) {
     // 1. A user with only the URL gets the form, and is then redirected to the requested page.
     const visitor = await openWindow({ viewport: { width: 390, height: 844 }, colorScheme: 'dark' })
     await visitor.goto(`${store.origin}/dashboard/?page=stores`)
-    await visitor.getByLabel('Token of the cluster').waitFor()
-    await checkAccess(visitor)
-    await picture('sign-in-phone', visitor)
+    await visitor.getByLabel('Access token').waitFor()
+    await checkAccessibility(visitor)
+    await screenshot('sign-in-phone', visitor)
     await visitor.keyboard.type('a wrong one')
     await visitor.keyboard.press('Enter')
     await visitor.getByRole('alert').waitFor()
-    await checkAccess(visitor)
+    await checkAccessibility(visitor)
     await visitor.setViewportSize({ width: 1280, height: 900 })
     await visitor.emulateMedia({ colorScheme: 'light' })
-    await picture('refused-desktop', visitor)
+    await screenshot('rejected-desktop', visitor)
     await visitor.keyboard.type(store.token)
     await visitor.keyboard.press('Enter')
     await visitor.locator('tbody tr').first().waitFor()
-    if (visitor.url() !== `${store.origin}/dashboard/?page=stores`) say(`signing in leads to ${visitor.url()}`)
+    if (visitor.url() !== `${store.origin}/dashboard/?page=stores`) fail(`signing in leads to ${visitor.url()}`)
     const cookies = await visitor.context().cookies()
-    if (cookies.some(({ httpOnly, sameSite }) => !httpOnly || sameSite !== 'Strict')) say('scripts can read the cookie')
+    if (cookies.some(({ httpOnly, sameSite }) => !httpOnly || sameSite !== 'Strict'))
+      fail('scripts can read the cookie')
 
     // 2. The printed URL needs no form, and the token does not stay in it.
     const operator = await openWindow({})
     await operator.goto(`${store.origin}/dashboard/?page=stores&token=${store.token}`)
     await operator.locator('tbody tr').first().waitFor()
-    if (operator.url().includes('token')) say(`the token stays in the address: ${operator.url()}`)
+    if (operator.url().includes('token')) fail(`the token stays in the address: ${operator.url()}`)
 
     // 3. A page on another port of the same host sends the cookie, but its request is still rejected.
     const evil = await startEvilSite(new URL(store.origin).hostname)
@@ -60,7 +61,7 @@ export default async function visitAccess({ page, say, picture, checkAccess }) {
         await fetch(`${target}/config`, options)
       }, store.origin)
       const { 'pessimistic-txn': settings } = await (await fetch(`${store.origin}/config`)).json()
-      if (settings.pipelined !== true) say('a page of another site has changed the configuration')
+      if (settings.pipelined !== true) fail('a page of another site has changed the configuration')
     } finally {
       evil.close()
     }
@@ -69,7 +70,7 @@ export default async function visitAccess({ page, say, picture, checkAccess }) {
     const { stores } = await (await fetch(`http://${cluster.stores[0].status}/dashboard/api/pd/stores`)).json()
     const { id } = stores.map((each) => each.store).find(({ address }) => address === store.address)
     const locks = await fetch(`http://${cluster.stores[0].status}/dashboard/api/stores/${id}/locks`)
-    if (locks.status !== 200) say(`another node gets ${locks.status}: ${await locks.text()}`)
+    if (locks.status !== 200) fail(`another node gets ${locks.status}: ${await locks.text()}`)
   } finally {
     for (const context of windows) await context.close()
     await store.stop()
@@ -81,12 +82,12 @@ export default async function visitAccess({ page, say, picture, checkAccess }) {
 async function startExposedStore(pd) {
   const flags = ['--memory', '--addr', '127.0.0.1:0', '--status-addr', '0.0.0.0:0', '--pd-endpoints', pd]
   const node = spawn(process.execPath, [command, 'server', ...flags], { stdio: ['ignore', 'pipe', 'inherit'] })
-  let said = ''
+  let output = ''
   for await (const chunk of node.stdout.iterator({ destroyOnReturn: false })) {
-    said += chunk
-    if (said.includes('Ctrl-C')) break
+    output += chunk
+    if (output.includes('Ctrl-C')) break
   }
-  const url = new URL(/dashboard +(\S+)/.exec(said)[1])
+  const url = new URL(/dashboard +(\S+)/.exec(output)[1])
   // Browsers trust 127.0.0.1 more than other addresses, and send more headers with requests to it.
   const outside = Object.values(networkInterfaces())
     .flat()
@@ -94,7 +95,7 @@ async function startExposedStore(pd) {
   return {
     origin: `http://${outside?.address ?? url.hostname}:${url.port}`,
     token: url.searchParams.get('token'),
-    address: /store +(\S+)/.exec(said)[1],
+    address: /store +(\S+)/.exec(output)[1],
     async stop() {
       const ended = new Promise((resolve) => node.once('exit', resolve))
       node.kill('SIGINT')

@@ -2,19 +2,19 @@
 // paged by keyboard.
 import { startProgram } from '../client-program.mjs'
 
-export default async function visitData({ open, page, cluster, say, picture, checkAccess }) {
+export default async function visitData({ open, page, cluster, fail, screenshot, checkAccessibility }) {
   const writer = await startProgram('odd-keys.mjs', cluster.pd)
   await writer.end()
-  const { hostile, script, largeBytes } = writer.said
+  const { hostile, script, largeBytes } = writer.output
 
   // Search by keyboard, and go to the next page and back.
   await open('?page=data')
-  await page.getByLabel('Keys that begin with').focus()
+  await page.getByLabel('Prefix').focus()
   await page.keyboard.type('people/')
   await page.keyboard.press('Enter')
   await page.getByRole('link', { name: 'people/1000', exact: true }).waitFor()
-  await picture('list')
-  await page.getByRole('link', { name: 'Next keys' }).focus()
+  await screenshot('list')
+  await page.getByRole('link', { name: 'Next page' }).focus()
   await page.keyboard.press('Enter')
   await page.getByRole('link', { name: 'people/1050', exact: true }).waitFor()
   await page.getByRole('link', { name: 'people/1050', exact: true }).focus()
@@ -23,16 +23,16 @@ export default async function visitData({ open, page, cluster, say, picture, che
   await value.getByText('{"id":50}').waitFor()
   await page.getByLabel('Show as').selectOption('json')
   await value.getByText('"id": 50').waitFor()
-  await picture('json')
-  await checkAccess()
+  await screenshot('json')
+  await checkAccessibility()
   await page.reload()
   await value.getByText('"id": 50').waitFor()
 
   // What looks like HTML is text.
   await open(`?${new URLSearchParams({ page: 'data', key: hostile })}`)
   await value.getByText(script).waitFor()
-  if (!(await page.title()).includes('StrataKV')) say('a key or a value ran as a script')
-  if ((await page.locator('main img, main script').count()) > 0) say('a key became HTML')
+  if (!(await page.title()).includes('StrataKV')) fail('a key or a value ran as a script')
+  if ((await page.locator('main img, main script').count()) > 0) fail('a key became HTML')
 
   // A key that is binary, found by its bytes.
   await open(`?${new URLSearchParams({ page: 'data', prefix: '\\xfe', format: 'hex' })}`)
@@ -43,20 +43,20 @@ export default async function visitData({ open, page, cluster, say, picture, che
   await open('?page=data&key=large')
   await page.getByText('9.54 MiB').first().waitFor()
   const download = page.waitForEvent('download')
-  await page.getByRole('link', { name: 'Download the value' }).click()
+  await page.getByRole('link', { name: 'Download value' }).click()
   const stream = await (await download).createReadStream()
   let length = 0
   for await (const chunk of stream) length += chunk.length
-  if (length !== largeBytes) say(`${length} bytes were downloaded`)
+  if (length !== largeBytes) fail(`${length} bytes were downloaded`)
 
   await open('?page=data&mode=txn&key=versions')
   const versions = page.getByRole('table', { name: /^Versions of the key/ })
   await versions.getByText('three').waitFor()
-  if ((await versions.locator('tbody tr').count()) !== 3) say('there are not three versions')
-  await picture('versions')
-  await checkAccess()
+  if ((await versions.locator('tbody tr').count()) !== 3) fail('there are not three versions')
+  await screenshot('versions')
+  await checkAccessibility()
 
   await page.setViewportSize({ width: 390, height: 844 })
   await page.emulateMedia({ colorScheme: 'dark' })
-  await picture('phone')
+  await screenshot('phone')
 }

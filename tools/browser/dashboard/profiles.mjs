@@ -2,8 +2,8 @@
 // the Profiles page leads to it in three clicks, or by keyboard alone. Then two time ranges are compared, and the
 // profile is saved.
 //
-// The guide docs/guides/slow-night.md uses screenshots 1 to 4. When the page looks different, copy them from
-// packages/dashboard/look.
+// The guide docs/guides/profiling.md uses screenshots 1 to 4. When the page looks different, copy them from
+// packages/dashboard/screenshots.
 import { spawn } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
@@ -12,51 +12,51 @@ const reads = fileURLToPath(new URL('../slow-reads.mjs', import.meta.url))
 const loader = fileURLToPath(new URL('../../../test/run-typescript.mjs', import.meta.url))
 /** Two intervals of 10 s, so that one of them is slow from its beginning to its end. */
 const slowSeconds = 20
-const planted = 'burnProcessor'
+const planted = 'burnCpu'
 
-export default async function visitProfiles({ open, page, cluster, say, picture, checkAccess }) {
+export default async function visitProfiles({ open, page, cluster, fail, screenshot, checkAccessibility }) {
   const slow = await plantSlowdown(cluster)
 
   // Three clicks: the page, the time at which it was slow, and the function that took the most.
   await open('')
   await page.getByRole('navigation').getByRole('link', { name: 'Profiles' }).click()
-  const chart = page.getByRole('img', { name: `How busy store ${slow.storeId} was` })
+  const chart = page.getByRole('img', { name: `Utilization of store ${slow.storeId}.` })
   await chart.waitFor()
   const worst = await waitForBar(page, chart, slow)
   await page.getByRole('tree').waitFor()
-  await picture('1-busy')
+  await screenshot('1-busy')
   await page.mouse.click(worst.x, worst.y)
   const functions = page.getByRole('region', { name: 'Functions' })
   const first = functions.locator('tbody tr').first()
   await first.filter({ hasText: planted }).waitFor({ timeout: 20_000 })
-  await picture('2-functions')
+  await screenshot('2-functions')
   await first.getByRole('button').click()
-  await page.getByText(`“${planted}” is in`).waitFor()
+  await page.getByText(`“${planted}” matches`).waitFor()
   // High enough for the whole flame graph.
   await page.setViewportSize({ width: 1280, height: 1500 })
-  await picture('3-callers')
+  await screenshot('3-callers')
   await page.setViewportSize({ width: 1280, height: 900 })
-  await checkAccess()
+  await checkAccessibility()
 
   // The other stores did not have it.
-  await page.getByLabel('Compared with').selectOption('others')
+  await page.getByLabel('Compare with').selectOption('others')
   await first.filter({ hasText: /\+\d/ }).waitFor()
   await page.getByRole('searchbox').fill('')
   await first.filter({ hasText: planted }).waitFor()
-  await picture('4-compared')
-  await checkAccess()
+  await screenshot('4-compared')
+  await checkAccessibility()
   const address = page.url()
   await page.reload()
   await first.filter({ hasText: planted }).waitFor()
-  if (page.url() !== address) say('a reload changes the address')
+  if (page.url() !== address) fail('a reload changes the address')
 
-  await useKeyboard(page, open, say)
+  await useKeyboard(page, open, fail)
 
   await page.setViewportSize({ width: 390, height: 844 })
   await page.emulateMedia({ colorScheme: 'dark' })
   await page.goto(address)
   await first.waitFor()
-  await picture('phone')
+  await screenshot('phone')
 }
 
 /** Makes one store's reads burn CPU while a client reads. Resolves afterwards with the store and the time range. */
@@ -68,8 +68,8 @@ async function plantSlowdown({ pd, stores }) {
   const { store } = await (await fetch(`http://${pd}/pd/api/v1/store/${storeId}`)).json()
   const { status } = stores.find(({ address }) => address === store.address)
   const fromMs = Date.now()
-  const ask = (method, body) => fetch(`http://${status}/faults`, { method, body })
-  const { ok } = await ask('POST', '"RawGet: burn 60ms"')
+  const request = (method, body) => fetch(`http://${status}/faults`, { method, body })
+  const { ok } = await request('POST', '"RawGet: burn 60ms"')
   if (!ok) throw new Error('the store rejected the fault rule')
   const load = spawn(
     process.execPath,
@@ -77,7 +77,7 @@ async function plantSlowdown({ pd, stores }) {
     { stdio: ['ignore', 'inherit', 'inherit'] },
   )
   const code = await new Promise((resolve) => load.once('exit', resolve))
-  await ask('DELETE')
+  await request('DELETE')
   if (code !== 0) throw new Error(`the load exited with ${code}`)
   return { storeId, fromMs, toMs: Date.now() }
 }
@@ -90,7 +90,7 @@ async function waitForBar(page, chart, { fromMs, toMs }) {
     const bars = await chart.locator('rect:has(title)').evaluateAll((all) =>
       all.map((bar) => {
         const { left, width, top, height } = bar.getBoundingClientRect()
-        const busy = Number(/busy ([\d.]+)%/.exec(bar.textContent)?.[1] ?? 0)
+        const busy = Number(/utilization ([\d.]+)%/.exec(bar.textContent)?.[1] ?? 0)
         return { x: left + width / 2, y: top + height / 2, busy }
       }),
     )
@@ -103,16 +103,13 @@ async function waitForBar(page, chart, { fromMs, toMs }) {
 }
 
 /** From the list to the flame graph, to a comparison, to a saved file. */
-async function useKeyboard(page, open, say) {
+async function useKeyboard(page, open, fail) {
   await open('?page=profiles')
-  const list = page.getByText('As a table, the worst times first')
+  const list = page.getByText('Table (worst first)')
   await list.waitFor()
   await tabTo(page, list)
   await page.keyboard.press('Enter')
-  await tabTo(
-    page,
-    page.getByRole('region', { name: 'How busy the stores were' }).getByRole('row').nth(1).getByRole('link'),
-  )
+  await tabTo(page, page.getByRole('region', { name: 'Store utilization' }).getByRole('row').nth(1).getByRole('link'))
   await page.keyboard.press('Enter')
   await page.waitForURL(/node=\d+&from=\d+/)
   const tree = page.getByRole('tree', { name: 'Flame graph' })
@@ -123,20 +120,20 @@ async function useKeyboard(page, open, say) {
   await page.keyboard.press('Enter')
   await page.waitForURL(/zoom=/)
   await page.keyboard.press('Escape')
-  if (page.url().includes('zoom=')) say('Esc does not show everything')
+  if (page.url().includes('zoom=')) fail('Esc does not show everything')
 
-  const comparison = page.getByLabel('Compared with')
+  const comparison = page.getByLabel('Compare with')
   await comparison.focus()
   await page.keyboard.press('ArrowDown')
-  await page.waitForURL(/than=others/)
-  await page.getByText('+ takes more').waitFor()
+  await page.waitForURL(/compareWith=others/)
+  await page.getByText('+ increased').waitFor()
 
   const save = page.getByRole('button', { name: 'Save as pprof' })
   await tabTo(page, save)
   const saved = page.waitForEvent('download')
   await page.keyboard.press('Enter')
   const bytes = await readFile(await (await saved).path())
-  if (bytes[0] !== 0x1f || bytes[1] !== 0x8b) say('the saved profile is not a gzip file')
+  if (bytes[0] !== 0x1f || bytes[1] !== 0x8b) fail('the saved profile is not a gzip file')
   console.log(`      a profile of ${bytes.length} bytes was saved by keyboard`)
 }
 

@@ -7,43 +7,43 @@ async function abandonLock(page, cluster) {
   const change = (options) => Promise.all(cluster.stores.map(({ status }) => fetch(`http://${status}/faults`, options)))
   await change({ method: 'POST', body: '"KvCommit: ServerIsBusy"' })
   const client = await startProgram('abandoned-lock.mjs', cluster.pd)
-  const { key } = client.said
+  const { key } = client.output
   await page.getByRole('region', { name: 'Locked keys' }).getByRole('link', { name: key }).first().waitFor()
   await client.end()
   await change({ method: 'DELETE' })
   return key
 }
 
-export default async function visitTransactions({ open, page, cluster, say, picture, checkAccess }) {
+export default async function visitTransactions({ open, page, cluster, fail, screenshot, checkAccessibility }) {
   const program = await startProgram('locked-keys.mjs', cluster.pd)
-  const { key, firstTs } = program.said
+  const { key, firstTs } = program.output
   try {
     await open('?page=transactions')
-    const blockers = page.getByRole('region', { name: 'Who holds others up' })
+    const blockers = page.getByRole('region', { name: 'Blocking transactions' })
     const blocker = blockers.locator('tbody tr').filter({ hasText: firstTs })
     await blocker.waitFor({ timeout: 20_000 })
     const cells = await blocker.locator('td').allTextContents()
-    if (cells[0] !== '2') say(`${cells[0]} transactions are behind the first one, not 2`)
+    if (cells[0] !== '2') fail(`${cells[0]} transactions are behind the first one, not 2`)
     await page.getByRole('region', { name: 'Deadlocks' }).getByText('waited for').first().waitFor()
     const profile = page.getByRole('region', { name: 'Deadlocks' }).getByRole('link', { name: 'Profile' }).first()
     if (!/page=profiles&node=\d+&from=\d+&to=\d+/.test(await profile.getAttribute('href')))
-      say('no link to the profile')
+      fail('no link to the profile')
     const held = page.getByRole('region', { name: 'Locked keys' }).locator('tbody tr')
-    await held.filter({ hasText: firstTs }).getByText('has reserved the key').first().waitFor()
+    await held.filter({ hasText: firstTs }).getByText('pessimistic').first().waitFor()
     const abandoned = held.filter({ hasText: await abandonLock(page, cluster) })
-    await abandoned.getByText('is writing the key').waitFor()
+    await abandoned.getByText('put', { exact: true }).waitFor()
     await abandoned.getByText('expired').waitFor({ timeout: 30_000 })
     // This transaction is alive: its client extends only the TTL of its primary lock.
     if (await held.filter({ hasText: 'right' }).getByText('expired').isVisible())
-      say('a living transaction counts as dead')
-    await picture('waits')
-    await checkAccess()
+      fail('a living transaction counts as dead')
+    await screenshot('waits')
+    await checkAccessibility()
 
     // By keyboard to the locked key, whose name is text and not HTML.
     await blocker.getByRole('link', { name: key }).focus()
     await page.keyboard.press('Enter')
     await page.getByText(`by transaction ${firstTs}`).waitFor()
-    await picture('locked-key')
+    await screenshot('locked-key')
   } finally {
     await program.end()
   }

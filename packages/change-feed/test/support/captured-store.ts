@@ -16,10 +16,10 @@ import { LocalRegions, simulatedClock } from '@stratakv/testkit'
 import { ChangeCapture, type ChangeEvent, ChangeQueue, type SubscriptionRequest } from '../../src/index.ts'
 
 export const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
-export const text = (from: Uint8Array): string => new TextDecoder().decode(from)
+const text = (from: Uint8Array): string => new TextDecoder().decode(from)
 
 /** One region with all keys. */
-export const wholeRegion: Region = {
+const wholeRegion: Region = {
   id: 1,
   startKey: new Uint8Array(0),
   endKey: new Uint8Array(0),
@@ -30,7 +30,7 @@ export const wholeRegion: Region = {
 export interface CapturedStoreOptions {
   readonly apiVersion?: ApiVersion
   /** Called after a write reaches the engine and before observers are notified. */
-  readonly beforeTelling?: () => Promise<void>
+  readonly beforeNotify?: () => Promise<void>
   readonly memoryBytes?: number
   readonly scanConcurrency?: number
   readonly maxScanCount?: number
@@ -52,7 +52,7 @@ export class CapturedStore {
 
   constructor(options: CapturedStoreOptions = {}) {
     this.memory = new ByteQuota(options.memoryBytes ?? 1 << 30)
-    const engine = this.#counting(createMemoryEngine(), options.beforeTelling)
+    const engine = this.#counting(createMemoryEngine(), options.beforeNotify)
     this.regions = new LocalRegions({ engine, storeId: 1, regions: [wholeRegion] })
     this.capture = new ChangeCapture(
       {
@@ -91,7 +91,7 @@ export class CapturedStore {
     return { snapshot: this.regions.snapshot(context), index }
   }
 
-  #counting(engine: KvEngine, beforeTelling?: () => Promise<void>): KvEngine {
+  #counting(engine: KvEngine, beforeNotify?: () => Promise<void>): KvEngine {
     const counted: KvEngine = Object.create(engine)
     return Object.assign(counted, {
       snapshot: () => engine.snapshot(),
@@ -100,20 +100,20 @@ export class CapturedStore {
         const region = this.regions.regions.find(({ startKey, endKey }) => keyInRange(batch[0]!.key, startKey, endKey))!
         this.#writeCounts.set(region.id, (this.#writeCounts.get(region.id) ?? 0) + 1)
         await written
-        await beforeTelling?.()
+        await beforeNotify?.()
       },
     })
   }
 }
 
-export const wanted: SubscriptionRequest = {
+export const defaultRequest: SubscriptionRequest = {
   regionId: 1,
   requestId: 7,
   epoch: wholeRegion.epoch,
   checkpoint: 0n,
   mode: 'transactional',
   range: { start: new Uint8Array(0), end: new Uint8Array(0) },
-  wantsOldValues: false,
+  includeOldValues: false,
 }
 
 /** A stream that is read only when the test calls `read`. */
@@ -121,7 +121,7 @@ export class TestStream {
   readonly queue: ChangeQueue
 
   constructor({ memory }: CapturedStore) {
-    this.queue = new ChangeQueue({ total: memory, maxOwnBytes: memory.limitBytes / 2, onEvent: () => {} })
+    this.queue = new ChangeQueue({ total: memory, maxStreamBytes: memory.limitBytes / 2, onEvent: () => {} })
   }
 
   /** All events that are waiting. */
@@ -133,7 +133,7 @@ export class TestStream {
 }
 
 /** One event as a line of text, or several lines for rows. */
-export function shown(event: ChangeEvent): string[] {
+export function formatEvent(event: ChangeEvent): string[] {
   switch (event.type) {
     case 'initialized':
       return ['initialized']

@@ -41,7 +41,7 @@ export class TestTransactions {
   }
 
   /** Commits in one phase. */
-  commitAtOnce(startTs: Timestamp, commitTs: Timestamp, mutations: readonly TestMutation[]): Promise<void> {
+  commitOnePhase(startTs: Timestamp, commitTs: Timestamp, mutations: readonly TestMutation[]): Promise<void> {
     return this.#write(startTs, function* (reader, txn) {
       yield* prewritten(reader, txn, mutations, 'one-phase')
       txn.commitDeferred(commitTs)
@@ -90,8 +90,8 @@ function* prewritten(
 ): Steps<void> {
   const { startTs } = txn
   for (const { kind, key, value } of mutations) {
-    const present = yield* wait(reader.loadLock(encodeKey(bytes(key))))
-    const isPessimisticLock = present?.kind === 'pessimistic'
+    const existing = yield* wait(reader.loadLock(encodeKey(bytes(key))))
+    const isPessimisticLock = existing?.kind === 'pessimistic'
     const mutation: KeyMutation = {
       kind,
       key: encodeKey(bytes(key)),

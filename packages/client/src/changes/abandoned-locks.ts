@@ -1,5 +1,4 @@
-import type { Clock, Timer, Timestamp } from '@stratakv/core'
-import type { ByteRange } from '../bytes.ts'
+import type { Clock, KeyRange, Timer, Timestamp } from '@stratakv/core'
 import { BackoffExhaustedError } from '../errors.ts'
 import type { Span } from './span.ts'
 
@@ -12,7 +11,7 @@ export const maxStalledMs = 5000
 const maxSpanCount = 16
 
 /** Resolves the locks of finished or expired transactions that started at or before `upTo`, in a range of user keys. */
-export type ResolveLocks = (upTo: Timestamp, range: ByteRange, signal: AbortSignal) => Promise<unknown>
+export type ResolveLocks = (upTo: Timestamp, range: KeyRange, signal: AbortSignal) => Promise<unknown>
 
 export interface AbandonedLocksDeps {
   readonly clock: Clock
@@ -34,7 +33,7 @@ export interface AbandonedLocksDeps {
 export class AbandonedLocks {
   readonly #deps: AbandonedLocksDeps
   #timer: Timer | undefined
-  #reached: Timestamp | undefined
+  #lastResolvedTs: Timestamp | undefined
 
   constructor(deps: AbandonedLocksDeps) {
     this.#deps = deps
@@ -47,19 +46,19 @@ export class AbandonedLocks {
   }
 
   #wait(): void {
-    this.#timer = this.#deps.clock.after(maxStalledMs, () => void this.#look())
+    this.#timer = this.#deps.clock.after(maxStalledMs, () => void this.#poll())
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { slowest, resolveLocks, signal, onFailed } = this.#deps
     const spans = slowest()
-    const reached = spans[0]?.resolved
-    const isStalled = reached !== undefined && reached === this.#reached
-    this.#reached = reached
+    const lastResolvedTs = spans[0]?.resolved
+    const isStalled = lastResolvedTs !== undefined && lastResolvedTs === this.#lastResolvedTs
+    this.#lastResolvedTs = lastResolvedTs
     try {
       for (const span of isStalled ? spans.slice(0, maxSpanCount) : []) {
         // A region is resolved up to its oldest lock, or to one timestamp before.
-        await resolveLocks(reached! + 1n, span.source.userRange(span.keys), signal)
+        await resolveLocks(lastResolvedTs! + 1n, span.source.userRange(span.keys), signal)
       }
     } catch (error) {
       // An unavailable region has no changes either. It is checked again in the next round.

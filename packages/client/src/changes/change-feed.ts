@@ -11,20 +11,20 @@ import {
 } from '@stratakv/core'
 import { changeDataMethods } from '@stratakv/proto'
 import type { Error as FeedError } from '@stratakv/proto/cdcpb'
-import { askUntilAnswered, type CallScope, type CallScopes } from '../call-scope.ts'
-import { CallRefusedError, RegionErrorMet, RouteUnknownError } from '../errors.ts'
+import { type CallScope, type CallScopes, retryPdRequest } from '../call-scope.ts'
+import { CallRejectedError, RetryableRegionError, RouteUnknownError } from '../errors.ts'
 import type { StoreCache } from '../store-cache.ts'
 import { SnapshotTooOldError } from '../txn/errors.ts'
 import type { SafePointCache } from '../txn/safe-point-cache.ts'
 import { AbandonedLocks, type ResolveLocks } from './abandoned-locks.ts'
-import type { ChangeBatch, HistoryFor } from './change.ts'
+import type { ChangeBatch, ChangeRetention } from './change.ts'
 import type { ChangeSource } from './change-source.ts'
-import { ChangesGoneError } from './errors.ts'
+import { ConsumerSafePoint } from './consumer-safe-point.ts'
+import { ChangesExpiredError } from './errors.ts'
 import { EventStream } from './event-stream.ts'
-import { isFatal, judgeFeedError, type Retry, routeMiss } from './feed-error.ts'
-import { HistoryHold } from './history-hold.ts'
+import { classifyFeedError, isFatal, type Retry, routeMiss } from './feed-error.ts'
 import { MergedChanges } from './merged-changes.ts'
-import { type FollowerHost, RegionFollower } from './region-follower.ts'
+import { RegionSubscription, type SubscriptionHost } from './region-subscription.ts'
 import type { RowReaderDeps } from './row-reader.ts'
 import { divideKeys, isWithinRegion, joinSpans, type Span } from './span.ts'
 
@@ -36,7 +36,7 @@ export interface ChangeFeedDeps {
   readonly stores: StoreCache
   readonly safePoints: SafePointCache
   /** Returns a message's bytes in a form that the caller may keep and modify, copying them if necessary. */
-  readonly own: (bytes: Uint8Array) => Uint8Array
+  readonly toOwned: (bytes: Uint8Array) => Uint8Array
   readonly resolveLocks: ResolveLocks
 }
 
@@ -46,11 +46,11 @@ export interface ChangeFeedOptions {
   readonly from: Timestamp
   readonly maxBufferBytes: number
   readonly checkpointIntervalMs: number
-  readonly keepFor: HistoryFor | undefined
+  readonly retention: ChangeRetention | undefined
 }
 
 /** Soft limit on the number of changes per batch. The transaction that reaches the limit is still included in full. */
-const maxBatchCount = 1024
+const maxBatchSize = 1024
 /** Maximum number of regions fetched from PD per request. */
 const maxRouteCount = 128
 
@@ -58,7 +58,7 @@ const maxRouteCount = 128
  * Subscribes to all regions in the key range of one iteration. When a subscription ends, its keys are resubscribed from
  * their resolved timestamp.
  */
-export class ChangeFeed implements FollowerHost {
+export class ChangeFeed implements SubscriptionHost {
   readonly merged: MergedChanges
   readonly rows: RowReaderDeps
   readonly #deps: ChangeFeedDeps
@@ -68,7 +68,7 @@ export class ChangeFeed implements FollowerHost {
   /** Keyed by key kind and store address, because a stream allows only one subscription per region. */
   readonly #streams = new Map<string, EventStream>()
   /** Keyed by key kind and region ID. */
-  readonly #followers = new Map<string, RegionFollower>()
+  readonly #subscriptions = new Map<string, RegionSubscription>()
   /** Spans that have reached the ceiling. They are resubscribed once it is lifted. */
   #parked: Span[] = []
   #requestCount = 0
@@ -76,10 +76,10 @@ export class ChangeFeed implements FollowerHost {
   /** The first batch is emitted as soon as all regions are subscribed. */
   #lastBatchAt = Number.NEGATIVE_INFINITY
   /** Checkpoint of the last batch. */
-  #given: Timestamp | undefined
+  #lastCheckpoint: Timestamp | undefined
   /** Timestamp of the change for which newer resolved timestamps were last requested. */
-  #hurriedFor: Timestamp | undefined
-  #hold: HistoryHold | undefined
+  #resolvedTsRequestedFor: Timestamp | undefined
+  #safePoint: ConsumerSafePoint | undefined
   readonly #abandoned: AbandonedLocks
   #waiting: { resolve(batch: ChangeBatch): void; reject(error: unknown): void } | undefined
   #end: { readonly error: unknown } | undefined
@@ -89,9 +89,9 @@ export class ChangeFeed implements FollowerHost {
   constructor(deps: ChangeFeedDeps, options: ChangeFeedOptions) {
     const { from, maxBufferBytes, sources } = options
     this.#deps = deps
-    this.rows = { memory: { bytes: 0 }, own: deps.own }
+    this.rows = { memory: { bytes: 0 }, toOwned: deps.toOwned }
     this.#options = options
-    this.merged = new MergedChanges({ from, maxBytes: maxBufferBytes, maxBatchCount })
+    this.merged = new MergedChanges({ from, maxBytes: maxBufferBytes, maxBatchSize })
     const spans = sources.map((source): Span => {
       return { source, keys: source.boundaries, resolved: from, scope: undefined }
     })
@@ -112,7 +112,7 @@ export class ChangeFeed implements FollowerHost {
   next(): Promise<ChangeBatch> {
     if (this.#end !== undefined) return Promise.reject(this.#end.error)
     // The caller has requested the next batch, so it has finished processing the previous one.
-    if (this.#given !== undefined) this.#hold?.release(this.#given)
+    if (this.#lastCheckpoint !== undefined) this.#safePoint?.advance(this.#lastCheckpoint)
     const batch = this.#take()
     if (batch !== undefined) return Promise.resolve(batch)
     return new Promise((resolve, reject) => {
@@ -125,11 +125,11 @@ export class ChangeFeed implements FollowerHost {
   close(error: unknown = new ClosedError('change feed')): void {
     if (this.#end !== undefined) return
     this.#end = { error }
-    this.#hold?.close()
+    this.#safePoint?.close()
     this.#abandoned.close()
     this.#abort.abort()
-    for (const follower of this.#followers.values()) follower.end()
-    this.#followers.clear()
+    for (const subscription of this.#subscriptions.values()) subscription.end()
+    this.#subscriptions.clear()
     for (const stream of this.#streams.values()) stream.close()
     this.#streams.clear()
     const waiting = this.#waiting
@@ -139,22 +139,22 @@ export class ChangeFeed implements FollowerHost {
   }
 
   checkHistory(timestamp: Timestamp): MaybePromise<void> {
-    const asGone = (error: unknown): never => {
-      if (error instanceof SnapshotTooOldError) throw new ChangesGoneError(timestamp, error.safePoint)
+    const rethrowAsExpired = (error: unknown): never => {
+      if (error instanceof SnapshotTooOldError) throw new ChangesExpiredError(timestamp, error.safePoint)
       throw error
     }
     try {
       const checked = this.#deps.safePoints.check(this.#openScope(), timestamp)
-      return checked?.catch(asGone)
+      return checked?.catch(rethrowAsExpired)
     } catch (error) {
-      return asGone(error)
+      return rethrowAsExpired(error)
     }
   }
 
-  onRefused(follower: RegionFollower, error: FeedError): void {
+  onRejected(subscription: RegionSubscription, error: FeedError): void {
     try {
-      const { route, stream } = follower
-      this.#again(follower, judgeFeedError(error, route, targetOf(route).storeId))
+      const { route, stream } = subscription
+      this.#resubscribe(subscription, classifyFeedError(error, route, targetOf(route).storeId))
       // The store still has an earlier subscription to the region, because it does not support deregistration (e.g.
       // TiKV 6.1).
       if (error.duplicateRequest !== undefined) stream?.restart()
@@ -163,66 +163,66 @@ export class ChangeFeed implements FollowerHost {
     }
   }
 
-  onLost(follower: RegionFollower, error: RpcStatusError | undefined): void {
-    const store = this.#deps.stores.entry(targetOf(follower.route).storeId)
+  onDisconnected(subscription: RegionSubscription, error: RpcStatusError | undefined): void {
+    const store = this.#deps.stores.entry(targetOf(subscription.route).storeId)
     if (error !== undefined && isFatal(error)) {
-      this.close(new CallRefusedError(store.address ?? `store ${store.id}`, changeDataMethods.eventFeed.path, error))
+      this.close(new CallRejectedError(store.address ?? `store ${store.id}`, changeDataMethods.eventFeed.path, error))
       return
     }
     // The store may have restarted at a different address, and the leader may have changed.
-    this.#deps.stores.doubt(store)
-    const cause = error ?? new RegionErrorMet('stream_ended', follower.route.region.id, '')
-    this.#again(follower, { backoff: 'tikv-rpc', cause, retryAfterMs: 0, routes: [] })
+    this.#deps.stores.invalidate(store)
+    const cause = error ?? new RetryableRegionError('stream_ended', subscription.route.region.id, '')
+    this.#resubscribe(subscription, { backoff: 'tikv-rpc', cause, retryAfterMs: 0, routes: [] })
   }
 
-  onValueMissing(follower: RegionFollower): void {
-    const { route } = follower
-    const cause = new RegionErrorMet('value_dropped', route.region.id, '')
-    this.#again(follower, { backoff: 'region-miss', cause, retryAfterMs: 0, routes: [route] })
+  onValueMissing(subscription: RegionSubscription): void {
+    const { route } = subscription
+    const cause = new RetryableRegionError('value_dropped', route.region.id, '')
+    this.#resubscribe(subscription, { backoff: 'region-miss', cause, retryAfterMs: 0, routes: [route] })
   }
 
-  onCeiling(follower: RegionFollower): void {
-    this.#leave(follower)
-    this.#parked.push(...follower.spans)
+  onCeiling(subscription: RegionSubscription): void {
+    this.#unsubscribe(subscription)
+    this.#parked.push(...subscription.spans)
   }
 
   onFailed(error: unknown): void {
     this.close(error)
   }
 
-  #again(follower: RegionFollower, retry: Retry): void {
-    this.#leave(follower)
-    for (const span of follower.spans) void this.#follow(span, retry)
+  #resubscribe(subscription: RegionSubscription, retry: Retry): void {
+    this.#unsubscribe(subscription)
+    for (const span of subscription.spans) void this.#locateAndSubscribe(span, retry)
   }
 
-  #leave(follower: RegionFollower): void {
-    follower.end()
-    this.#followers.delete(nameOf(follower.spans[0]!, follower.route))
-    follower.stream?.leave(follower)
+  #unsubscribe(subscription: RegionSubscription): void {
+    subscription.end()
+    this.#subscriptions.delete(subscriptionKey(subscription.spans[0]!, subscription.route))
+    subscription.stream?.deregister(subscription)
   }
 
   async #begin(spans: readonly Span[]): Promise<void> {
     const { placementDriver, clock } = this.#deps
-    const { keepFor, from } = this.#options
+    const { retention, from } = this.#options
     try {
-      if (keepFor !== undefined) {
+      if (retention !== undefined) {
         const onFailed = (error: unknown) => this.close(error)
-        const hold = await HistoryHold.open(
+        const safePoint = await ConsumerSafePoint.open(
           { placementDriver, clock, scope: this.#openScope(), onFailed },
-          keepFor,
+          retention,
           from,
         )
-        this.#hold = hold
-        if (this.#end !== undefined) hold.close()
+        this.#safePoint = safePoint
+        if (this.#end !== undefined) safePoint.close()
       }
-      for (const span of spans) void this.#follow(span)
+      for (const span of spans) void this.#locateAndSubscribe(span)
     } catch (error) {
       this.close(error)
     }
   }
 
   /** Finds the regions of a span and subscribes to them. */
-  async #follow(span: Span, retry?: Retry): Promise<void> {
+  async #locateAndSubscribe(span: Span, retry?: Retry): Promise<void> {
     try {
       if (retry !== undefined) {
         span.scope ??= this.#openScope()
@@ -243,12 +243,12 @@ export class ChangeFeed implements FollowerHost {
 
   #routesOf(span: Span): Promise<readonly RegionWithLeader[]> {
     const { start, end } = span.keys
-    const failed = (cause: unknown) => new RouteUnknownError('regions of the subscribed range', { cause })
+    const wrapError = (cause: unknown) => new RouteUnknownError('regions of the subscribed range', { cause })
     span.scope ??= this.#openScope()
-    return askUntilAnswered(
+    return retryPdRequest(
       span.scope,
       () => this.#deps.placementDriver.regionsInRange(start, end, maxRouteCount),
-      failed,
+      wrapError,
     )
   }
 
@@ -259,7 +259,7 @@ export class ChangeFeed implements FollowerHost {
     this.merged.replace([span], [...spans, ...others])
     for (const [index, { route }] of parts.entries()) this.#join(spans[index]!, route)
     // If some regions were found, the remainder is just the next page. Otherwise the region is temporarily unknown.
-    for (const other of others) void this.#follow(other, parts.length > 0 ? undefined : routeMiss())
+    for (const other of others) void this.#locateAndSubscribe(other, parts.length > 0 ? undefined : routeMiss())
   }
 
   /**
@@ -267,47 +267,47 @@ export class ChangeFeed implements FollowerHost {
    * both.
    */
   #join(span: Span, route: RegionWithLeader): void {
-    const earlier = this.#followers.get(nameOf(span, route))
-    if (earlier !== undefined) this.#leave(earlier)
+    const earlier = this.#subscriptions.get(subscriptionKey(span, route))
+    if (earlier !== undefined) this.#unsubscribe(earlier)
     const old = [span]
     for (const other of earlier?.spans ?? []) {
       // The region may also have lost keys since. A store silently clips a subscription to its region, so those need a new route.
       if (isWithinRegion(other.keys, route)) old.push(other)
-      else void this.#follow(other, routeMiss())
+      else void this.#locateAndSubscribe(other, routeMiss())
     }
     const spans = joinSpans(old)
     this.merged.replace(old, spans)
     const { clusterId } = this.#options
-    const follower = new RegionFollower(this, { requestId: ++this.#requestCount, clusterId, route, spans })
-    this.#followers.set(nameOf(span, route), follower)
-    void this.#send(follower)
+    const subscription = new RegionSubscription(this, { requestId: ++this.#requestCount, clusterId, route, spans })
+    this.#subscriptions.set(subscriptionKey(span, route), subscription)
+    void this.#send(subscription)
   }
 
-  async #send(follower: RegionFollower): Promise<void> {
+  async #send(subscription: RegionSubscription): Promise<void> {
     try {
-      const store = this.#deps.stores.entry(targetOf(follower.route).storeId)
+      const store = this.#deps.stores.entry(targetOf(subscription.route).storeId)
       const address = store.address ?? (await this.#deps.stores.load(this.#openScope(), store))
-      if (follower.isEnded) return
+      if (subscription.isEnded) return
       if (address === undefined) {
         const cause = new RouteUnknownError(`address of store ${store.id}`)
-        this.#again(follower, { backoff: 'region-miss', cause, retryAfterMs: 0, routes: [] })
+        this.#resubscribe(subscription, { backoff: 'region-miss', cause, retryAfterMs: 0, routes: [] })
       } else {
-        follower.stream = this.#stream(follower, address)
-        follower.stream.join(follower)
+        subscription.stream = this.#stream(subscription, address)
+        subscription.stream.register(subscription)
       }
     } catch (error) {
       this.close(error)
     }
   }
 
-  #stream(follower: RegionFollower, address: string): EventStream {
-    const name = `${follower.spans[0]!.source.kind} ${address}`
+  #stream(subscription: RegionSubscription, address: string): EventStream {
+    const name = `${subscription.spans[0]!.source.kind} ${address}`
     const known = this.#streams.get(name)
     if (known !== undefined) return known
     const stream: EventStream = new EventStream({
       rpc: this.#deps.rpc,
       address,
-      onMessageEnd: () => this.#onNews(stream),
+      onMessageEnd: () => this.#onStreamMessage(stream),
       onEnd: () => {
         this.#streams.delete(name)
       },
@@ -319,10 +319,10 @@ export class ChangeFeed implements FollowerHost {
 
   #openScope(): CallScope {
     // A feed retries indefinitely, until the caller stops it.
-    return this.#deps.scopes.open({ budgetMs: Number.POSITIVE_INFINITY, signal: this.#abort.signal })
+    return this.#deps.scopes.open({ maxBackoffMs: Number.POSITIVE_INFINITY, signal: this.#abort.signal })
   }
 
-  #onNews(from: EventStream): void {
+  #onStreamMessage(from: EventStream): void {
     if (this.#end !== undefined) return
     this.#limitMemory()
     const waiting = this.#waiting
@@ -330,7 +330,7 @@ export class ChangeFeed implements FollowerHost {
     if (batch !== undefined) {
       this.#waiting = undefined
       waiting?.resolve(batch)
-    } else if (waiting !== undefined) this.#hurryOthers(from)
+    } else if (waiting !== undefined) this.#requestResolvedTsFromOthers(from)
     this.#pauseOrResume()
   }
 
@@ -338,17 +338,17 @@ export class ChangeFeed implements FollowerHost {
    * Requests newer resolved timestamps from the stores that block a change, once per blocked change. The store that
    * just sent a message is skipped, because it advances its resolved timestamp promptly after a change anyway.
    */
-  #hurryOthers(from: EventStream): void {
+  #requestResolvedTsFromOthers(from: EventStream): void {
     const { blocked } = this.merged
-    if (blocked === undefined || blocked === this.#hurriedFor) return
-    this.#hurriedFor = blocked
+    if (blocked === undefined || blocked === this.#resolvedTsRequestedFor) return
+    this.#resolvedTsRequestedFor = blocked
     if (this.#streams.size < 2) return
-    const behind = new Set<EventStream>()
-    for (const { stream, spans } of this.#followers.values()) {
+    const lagging = new Set<EventStream>()
+    for (const { stream, spans } of this.#subscriptions.values()) {
       if (stream !== undefined && stream !== from && spans.some(({ resolved }) => resolved < blocked))
-        behind.add(stream)
+        lagging.add(stream)
     }
-    for (const stream of behind) stream.hurry()
+    for (const stream of lagging) stream.requestResolvedTs()
   }
 
   #take(): ChangeBatch | undefined {
@@ -359,28 +359,29 @@ export class ChangeFeed implements FollowerHost {
     const now = this.#deps.clock.now()
     if (batch.changes.length === 0 && now - this.#lastBatchAt < this.#options.checkpointIntervalMs) return undefined
     this.#lastBatchAt = now
-    this.#given = batch.checkpoint
+    this.#lastCheckpoint = batch.checkpoint
     return batch
   }
 
   #slowest(): readonly Span[] {
     const { frontier } = this.merged
-    const spans = [...this.#followers.values()].flatMap((follower) => follower.spans)
+    const spans = [...this.#subscriptions.values()].flatMap((subscription) => subscription.spans)
     return spans.filter(({ source, resolved }) => source.kind === 'txn' && resolved === frontier)
   }
 
   #limitMemory(): void {
-    if (this.merged.shrink()) for (const follower of this.#followers.values()) follower.onShrunk()
+    if (this.merged.shrink()) for (const subscription of this.#subscriptions.values()) subscription.onShrunk()
     if (this.rows.memory.bytes <= this.#options.maxBufferBytes) return
-    for (const follower of this.#followers.values()) follower.forgetPrewrites()
+    for (const subscription of this.#subscriptions.values()) subscription.dropPrewrites()
   }
 
   /** Resubscribes all spans that were parked at the ceiling. */
   #unpark(): void {
-    for (const follower of [...this.#followers.values()]) if (follower.isCut) this.onCeiling(follower)
+    for (const subscription of [...this.#subscriptions.values()])
+      if (subscription.hasDroppedChanges) this.onCeiling(subscription)
     const spans = this.#parked
     this.#parked = []
-    for (const span of spans) void this.#follow(span)
+    for (const span of spans) void this.#locateAndSubscribe(span)
   }
 
   #pauseOrResume(): void {
@@ -400,6 +401,6 @@ function targetOf({ region, leader }: RegionWithLeader): RegionWithLeader['regio
 }
 
 /** A store allows one subscription per region and key kind. */
-function nameOf({ source }: Span, { region }: RegionWithLeader): string {
+function subscriptionKey({ source }: Span, { region }: RegionWithLeader): string {
   return `${source.kind} ${region.id}`
 }

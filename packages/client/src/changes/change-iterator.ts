@@ -11,7 +11,7 @@ export function iterateBatches(
   signal: AbortSignal | undefined,
 ): AsyncIterableIterator<ChangeBatch, void> {
   const stop = new AbortController()
-  let isLeft = false
+  let isReturned = false
   const steps = run()
 
   async function* run(): AsyncGenerator<ChangeBatch, void, undefined> {
@@ -27,7 +27,7 @@ export function iterateBatches(
       if (stop.signal.aborted) close()
       for (;;) yield await opened.next()
     } catch (error) {
-      if (!isLeft) throw error
+      if (!isReturned) throw error
     } finally {
       signal?.removeEventListener('abort', abort)
       feed?.close()
@@ -37,7 +37,7 @@ export function iterateBatches(
   return {
     next: () => steps.next(),
     return() {
-      isLeft = true
+      isReturned = true
       stop.abort()
       return steps.return()
     },

@@ -1,7 +1,6 @@
 import { keyspacePrefix, keyspacePrefixBytes, keyspaceRange } from '@stratakv/api-v2'
-import { compareBytes, concatBytes, emptyBytes, keyInRange } from '@stratakv/core'
+import { compareBytes, concatBytes, emptyBytes, type KeyRange, keyInRange } from '@stratakv/core'
 import { ChangeDataRequest_KvAPI as KvApi } from '@stratakv/proto/cdcpb'
-import type { ByteRange } from '../bytes.ts'
 import { InvalidArgumentError } from '../errors.ts'
 import { boundaryRange, firstKeyFrom } from '../txn/region-boundary.ts'
 import type { ChangeKind } from './change.ts'
@@ -12,11 +11,11 @@ export interface ChangeSource {
   /** The `kv_api` value for this kind of keys. */
   readonly api: KvApi
   /** The range, encoded like region boundaries. */
-  readonly boundaries: ByteRange
+  readonly boundaries: KeyRange
   /** Converts a row's key to the user key. Returns `undefined` if it is outside the range. */
   userKey(key: Uint8Array): Uint8Array | undefined
   /** Converts an encoded range within `boundaries` to user keys. */
-  userRange(boundaries: ByteRange): ByteRange
+  userRange(boundaries: KeyRange): KeyRange
 }
 
 /**
@@ -26,7 +25,7 @@ export interface ChangeSource {
  * @throws InvalidArgumentError if `kind` does not support CDC
  */
 export function changeSources(
-  range: ByteRange,
+  range: KeyRange,
   kind: ChangeKind | undefined,
   keyspaceId: number | undefined,
 ): readonly ChangeSource[] {
@@ -47,9 +46,9 @@ export function changeSources(
 }
 
 /** The keys of a keyspace have a prefix, which the user does not see. */
-function keyspaceSource(kind: ChangeKind, keyspaceId: number, { start, end }: ByteRange): ChangeSource {
+function keyspaceSource(kind: ChangeKind, keyspaceId: number, { start, end }: KeyRange): ChangeSource {
   const prefix = keyspacePrefix(kind, keyspaceId)
-  const stored: ByteRange = {
+  const stored: KeyRange = {
     start: concatBytes(prefix, start),
     end: end.length === 0 ? keyspaceRange(kind, keyspaceId).end : concatBytes(prefix, end),
   }
@@ -70,6 +69,6 @@ function keyspaceSource(kind: ChangeKind, keyspaceId: number, { start, end }: By
   }
 }
 
-function within(key: Uint8Array, { start, end }: ByteRange): Uint8Array | undefined {
+function within(key: Uint8Array, { start, end }: KeyRange): Uint8Array | undefined {
   return keyInRange(key, start, end) ? key : undefined
 }

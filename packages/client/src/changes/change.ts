@@ -1,5 +1,5 @@
 import { is, type Timestamp } from '@stratakv/core'
-import { type KeyRange, keyRangeShape } from '../bytes.ts'
+import { type KeyRangeInput, keyRangeShape } from '../bytes.ts'
 
 /** Raw keys are written by `raw`, transactional ones by transactions. */
 export type ChangeKind = 'raw' | 'txn'
@@ -33,11 +33,11 @@ export interface ChangeBatch {
 }
 
 /** Protects a consumer's unprocessed changes from GC, with a service safe point in PD. */
-export interface HistoryFor {
+export interface ChangeRetention {
   /** The consumer's name, which must be unique within the cluster. */
   readonly name: string
   /** How long changes are retained after the iteration ends, in seconds. Must be an integer. */
-  readonly seconds: number
+  readonly ttlSeconds: number
 }
 
 /** Options of `TikvClient.changes`, other than the key range. */
@@ -57,7 +57,7 @@ export interface ChangeOptions {
    * consumer that saves each checkpoint can be offline for `ttlSeconds` and then resume. By default, changes are
    * available only for the cluster's GC life time (10 minutes unless configured).
    */
-  readonly keepFor?: HistoryFor | undefined
+  readonly retention?: ChangeRetention | undefined
   /** Aborting ends the iteration with CallAbortedError. */
   readonly signal?: AbortSignal | undefined
   /**
@@ -73,18 +73,18 @@ export interface ChangeOptions {
 }
 
 /** A range of keys and the other options of `TikvClient.changes`. */
-export type ChangesOptions = KeyRange & ChangeOptions
+export type ChangesOptions = KeyRangeInput & ChangeOptions
 
 export const validChangesOptions = is.options<ChangesOptions>({
   ...keyRangeShape,
   from: is.uint64,
   kind: is.oneOf('raw', 'txn'),
-  keepFor: is.object<HistoryFor>({
+  retention: is.object<ChangeRetention>({
     name: is.satisfying(
       'a string of 1 to 256 characters',
       (name) => typeof name === 'string' && /^.{1,256}$/s.test(name),
     ),
-    seconds: is.integer(1),
+    ttlSeconds: is.integer(1),
   }),
   signal: is.abortSignal,
   maxBufferBytes: is.integer(0),

@@ -8,7 +8,7 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 import { ByteSlab, toByteRange } from '../bytes.ts'
-import { askUntilAnswered, type CallScopes } from '../call-scope.ts'
+import { type CallScopes, retryPdRequest } from '../call-scope.ts'
 import { InvalidArgumentError, RouteUnknownError } from '../errors.ts'
 import { StoreCache } from '../store-cache.ts'
 import { SafePointCache } from '../txn/safe-point-cache.ts'
@@ -61,7 +61,7 @@ export class ChangesClient {
       throw new InvalidArgumentError('options.start', 'must be less than options.end: an empty range has no changes')
     }
     // Copy the options, because iterations start later and the caller may modify the object before then.
-    const given = { ...options, keepFor: options.keepFor && { ...options.keepFor } }
+    const given = { ...options, retention: options.retention && { ...options.retention } }
     const sources = changeSources(range, given.kind, this.#deps.keyspaceId)
     const batches = () => iterateBatches((signal) => this.#open(sources, given, signal), given.signal)
     return {
@@ -82,9 +82,9 @@ export class ChangesClient {
   async #open(sources: readonly ChangeSource[], options: ChangesOptions, signal: AbortSignal): Promise<ChangeFeed> {
     if (this.#isClosed) throw new ClosedError('client')
     const { placementDriver, scopes } = this.#deps
-    const scope = scopes.open({ budgetMs: Number.POSITIVE_INFINITY, signal })
-    const failed = (cause: unknown) => new RouteUnknownError('cluster ID', { cause })
-    const clusterId = await askUntilAnswered(scope, () => placementDriver.clusterId(), failed)
+    const scope = scopes.open({ maxBackoffMs: Number.POSITIVE_INFINITY, signal })
+    const wrapError = (cause: unknown) => new RouteUnknownError('cluster ID', { cause })
+    const clusterId = await retryPdRequest(scope, () => placementDriver.clusterId(), wrapError)
     const from = options.from ?? (await this.#deps.timestamp({ signal }))
     if (this.#isClosed) throw new ClosedError('client')
     const feed = new ChangeFeed(
@@ -92,7 +92,7 @@ export class ChangesClient {
         ...this.#deps,
         stores: this.#stores,
         safePoints: this.#safePoints,
-        own: (bytes) => (this.#deps.sharesMessages ? this.#results.take(bytes) : bytes),
+        toOwned: (bytes) => (this.#deps.sharesMessages ? this.#results.copy(bytes) : bytes),
       },
       {
         clusterId,
@@ -100,7 +100,7 @@ export class ChangesClient {
         from,
         maxBufferBytes: options.maxBufferBytes ?? defaultChangeBufferBytes,
         checkpointIntervalMs: options.checkpointIntervalMs ?? defaultCheckpointIntervalMs,
-        keepFor: options.keepFor,
+        retention: options.retention,
       },
     )
     this.#feeds.add(feed)

@@ -5,8 +5,8 @@ import { ClientError } from '../errors.ts'
  * The requested changes are below the GC safe point and may have been deleted. Read the keys again from a snapshot, and
  * subscribe from its timestamp.
  */
-export class ChangesGoneError extends ClientError {
-  readonly code = 'CLIENT_CHANGES_GONE'
+export class ChangesExpiredError extends ClientError {
+  readonly code = 'CLIENT_CHANGES_EXPIRED'
   /** The requested start timestamp (exclusive). */
   readonly from: Timestamp
   /** The GC safe point, from which changes are still available. */

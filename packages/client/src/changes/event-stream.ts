@@ -12,7 +12,7 @@ export interface Subscription {
   /** The store has ended the subscription. */
   onError(error: FeedError): void
   /** The connection broke, or the store has ended the stream. */
-  onLost(error: RpcStatusError | undefined): void
+  onDisconnected(error: RpcStatusError | undefined): void
 }
 
 export interface EventStreamDeps {
@@ -31,7 +31,7 @@ export class EventStream {
   readonly #subscriptions = new Map<number, Subscription>()
   #isEnded = false
   /** True if the store does not support `requestResolvedTs`. */
-  #isDeaf = false
+  #isResolvedTsRequestUnsupported = false
 
   /** @throws ClosedError */
   constructor(deps: EventStreamDeps) {
@@ -42,13 +42,13 @@ export class EventStream {
   }
 
   /** A stream allows one subscription per region, so any earlier one must have been deregistered. */
-  join(subscription: Subscription): void {
+  register(subscription: Subscription): void {
     this.#subscriptions.set(subscription.request.regionId, subscription)
     // Requests are small and bounded by the number of regions, so backpressure is ignored.
     this.#call.write(subscription.request)
   }
 
-  leave({ request, requestId }: Subscription): void {
+  deregister({ request, requestId }: Subscription): void {
     if (this.#subscriptions.get(request.regionId)?.requestId !== requestId) return
     this.#subscriptions.delete(request.regionId)
     if (this.#isEnded) return
@@ -61,8 +61,8 @@ export class EventStream {
    * The protocol has no such request, so this deregisters a subscription that does not exist. TiKV ignores that, except
    * for TiKV 6.1, which responds with an error.
    */
-  hurry(): void {
-    if (this.#isEnded || this.#isDeaf) return
+  requestResolvedTs(): void {
+    if (this.#isEnded || this.#isResolvedTsRequestUnsupported) return
     const { header } = [...this.#subscriptions.values()][0]?.request ?? {}
     this.#call.write(ChangeDataRequest.create({ header, request: { case: 'deregister', value: {} } }))
   }
@@ -91,7 +91,7 @@ export class EventStream {
   #receive(message: ChangeDataEvent): void {
     if (this.#isEnded) return
     for (const { regionId, requestId, event } of message.events) {
-      if (regionId === 0) this.#isDeaf = true
+      if (regionId === 0) this.#isResolvedTsRequestUnsupported = true
       const subscription = this.#subscriptions.get(regionId)
       // Events for a deregistered subscription may still be in flight.
       if (subscription === undefined || subscription.requestId !== requestId) continue
@@ -115,6 +115,6 @@ export class EventStream {
     this.#deps.onEnd()
     const lost = [...this.#subscriptions.values()]
     this.#subscriptions.clear()
-    for (const subscription of lost) subscription.onLost(error)
+    for (const subscription of lost) subscription.onDisconnected(error)
   }
 }

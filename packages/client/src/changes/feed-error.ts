@@ -3,10 +3,10 @@ import { regionFromMessage } from '@stratakv/proto'
 import type { Error as FeedError } from '@stratakv/proto/cdcpb'
 import * as errorpb from '@stratakv/proto/errorpb'
 import type { BackoffKind } from '../backoff-curve.ts'
-import { RegionErrorMet, RouteUnknownError } from '../errors.ts'
-import { finalStatuses } from '../region-dispatcher.ts'
-import { judgeRegionError, regionErrorMet } from '../region-verdict.ts'
-import { ChangesGoneError, ChangesUnavailableError } from './errors.ts'
+import { RetryableRegionError, RouteUnknownError } from '../errors.ts'
+import { nonRetryableStatuses } from '../region-dispatcher.ts'
+import { classifyRegionError, toRetryableRegionError } from '../region-error-policy.ts'
+import { ChangesExpiredError, ChangesUnavailableError } from './errors.ts'
 
 /** How to retry after a subscription has ended. */
 export interface Retry {
@@ -20,7 +20,7 @@ export interface Retry {
 
 /** True when a new stream would not recover what this one failed to deliver. */
 export function isFatal({ status }: RpcStatusError): boolean {
-  return status === rpcStatus.dataLoss || finalStatuses.has(status)
+  return status === rpcStatus.dataLoss || nonRetryableStatuses.has(status)
 }
 
 /** Backs off, and then looks the keys up in PD. */
@@ -31,13 +31,13 @@ export function routeMiss(): Retry {
 
 /**
  * Decides how to retry, given a subscription's error, its route and its store.
- * @throws ChangesGoneError, ChangesUnavailableError if the error is not retryable
+ * @throws ChangesExpiredError, ChangesUnavailableError if the error is not retryable
  */
-export function judgeFeedError(error: FeedError, route: RegionWithLeader, storeId: StoreId): Retry {
+export function classifyFeedError(error: FeedError, route: RegionWithLeader, storeId: StoreId): Retry {
   const regionId = route.region.id
   const { compatibility, clusterIdMismatch, duplicateRequest, congested, changesCollected } = error
   if (changesCollected !== undefined) {
-    throw new ChangesGoneError(changesCollected.checkpointTs, changesCollected.safePoint)
+    throw new ChangesExpiredError(changesCollected.checkpointTs, changesCollected.safePoint)
   }
   if (compatibility !== undefined) {
     throw new ChangesUnavailableError(
@@ -49,13 +49,13 @@ export function judgeFeedError(error: FeedError, route: RegionWithLeader, storeI
     throw new ChangesUnavailableError(`the store belongs to cluster ${current}, not to cluster ${request}`)
   }
   if (duplicateRequest !== undefined || congested !== undefined) {
-    const cause = new RegionErrorMet(congested === undefined ? 'duplicate_request' : 'congested', regionId, '')
+    const cause = new RetryableRegionError(congested === undefined ? 'duplicate_request' : 'congested', regionId, '')
     return { backoff: 'region-scheduling', cause, retryAfterMs: 0, routes: [route] }
   }
   const { notLeader, regionNotFound, epochNotMatch, serverIsBusy } = error
   const regionError = errorpb.Error.create({ notLeader, regionNotFound, epochNotMatch, serverIsBusy })
-  const { action, backoff, label } = judgeRegionError(regionError)
-  const cause = regionErrorMet(regionError, label, regionId)
+  const { action, backoff, label } = classifyRegionError(regionError)
+  const cause = toRetryableRegionError(regionError, label, regionId)
   const retry = (routes: readonly RegionWithLeader[]): Retry => {
     return { backoff, cause, retryAfterMs: cause.retryAfterMs, routes }
   }

@@ -1,6 +1,6 @@
 import { maxTimestamp, type Timestamp } from '@stratakv/core'
 import type { Change, ChangeBatch } from './change.ts'
-import { CommitOrder } from './commit-order.ts'
+import { ChangeSorter } from './change-sorter.ts'
 
 /** The progress of one source of changes. */
 export interface Progress {
@@ -13,7 +13,7 @@ export interface Progress {
 export interface MergedChangesOptions {
   readonly from: Timestamp
   readonly maxBytes: number
-  readonly maxBatchCount: number
+  readonly maxBatchSize: number
 }
 
 /**
@@ -26,8 +26,8 @@ export interface MergedChangesOptions {
 export class MergedChanges {
   readonly #options: MergedChangesOptions
   readonly #parts = new Set<Progress>()
-  readonly #order = new CommitOrder()
-  #taken: Timestamp
+  readonly #order = new ChangeSorter()
+  #checkpoint: Timestamp
   #ceiling: Timestamp = maxTimestamp
   /**
    * Cached, and undefined when it must be recomputed. There can be thousands of regions, and messages with only one
@@ -37,7 +37,7 @@ export class MergedChanges {
 
   constructor(options: MergedChangesOptions) {
     this.#options = options
-    this.#taken = options.from
+    this.#checkpoint = options.from
   }
 
   /** Changes above this timestamp are discarded. `maxTimestamp` if there is no ceiling. */
@@ -46,8 +46,8 @@ export class MergedChanges {
   }
 
   /** The consumer has received all changes up to this timestamp. */
-  get taken(): Timestamp {
-    return this.#taken
+  get checkpoint(): Timestamp {
+    return this.#checkpoint
   }
 
   get bytes(): number {
@@ -93,7 +93,7 @@ export class MergedChanges {
   add(change: Change): boolean {
     if (change.timestamp > this.#ceiling) return false
     // A resubscribed region may repeat changes that the consumer already has.
-    if (change.timestamp > this.#taken) this.#order.add(change)
+    if (change.timestamp > this.#checkpoint) this.#order.add(change)
     return true
   }
 
@@ -114,7 +114,7 @@ export class MergedChanges {
 
   /** Removes the ceiling if the consumer has caught up to it, and returns whether it did. */
   liftCeiling(): boolean {
-    if (this.#taken < this.#ceiling) return false
+    if (this.#checkpoint < this.#ceiling) return false
     this.#ceiling = maxTimestamp
     return true
   }
@@ -122,11 +122,11 @@ export class MergedChanges {
   /** Returns the next changes in commit order, or `undefined` if there are none and the checkpoint has not advanced. */
   take(): ChangeBatch | undefined {
     const { frontier } = this
-    const changes = this.#order.take(frontier, this.#options.maxBatchCount)
+    const changes = this.#order.take(frontier, this.#options.maxBatchSize)
     const isAll = changes.length === 0 || this.#order.firstTimestamp > frontier
     const checkpoint = isAll ? frontier : changes[changes.length - 1]!.timestamp
-    if (checkpoint <= this.#taken) return undefined
-    this.#taken = checkpoint
+    if (checkpoint <= this.#checkpoint) return undefined
+    this.#checkpoint = checkpoint
     return { changes, checkpoint }
   }
 }

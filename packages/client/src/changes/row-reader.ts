@@ -11,7 +11,7 @@ export interface PrewriteMemory {
 export interface RowReaderDeps {
   readonly memory: PrewriteMemory
   /** Returns a message's bytes in a form that the caller may keep and modify, copying them if necessary. */
-  readonly own: (bytes: Uint8Array) => Uint8Array
+  readonly toOwned: (bytes: Uint8Array) => Uint8Array
 }
 
 /** Memory overhead of a prewritten value beyond its bytes: the row, its map key and a map entry. */
@@ -30,7 +30,7 @@ export class RowReader {
   readonly #source: ChangeSource
   readonly #prewrites = new Map<string, Event_Row>()
   readonly #memory: PrewriteMemory
-  readonly #own: RowReaderDeps['own']
+  readonly #toOwned: RowReaderDeps['toOwned']
   #prewriteBytes = 0
   /**
    * Commits and rollbacks that arrived before their prewrite. During the incremental scan, live rows may overtake
@@ -38,10 +38,10 @@ export class RowReader {
    */
   #early: Event_Row[] = []
 
-  constructor(source: ChangeSource, { memory, own }: RowReaderDeps) {
+  constructor(source: ChangeSource, { memory, toOwned }: RowReaderDeps) {
     this.#source = source
     this.#memory = memory
-    this.#own = own
+    this.#toOwned = toOwned
   }
 
   /**
@@ -62,7 +62,7 @@ export class RowReader {
           }
           break
         case LogType.ROLLBACK:
-          if (!this.#end(row) && !this.isInitialized) this.#early.push(row)
+          if (!this.#removePrewrite(row) && !this.isInitialized) this.#early.push(row)
           break
         case LogType.COMMITTED:
           this.#emit(row, row, emit)
@@ -70,7 +70,7 @@ export class RowReader {
         case LogType.INITIALIZED:
           this.isInitialized = true
           for (const early of this.#early) {
-            if (early.type === LogType.ROLLBACK) this.#end(early)
+            if (early.type === LogType.ROLLBACK) this.#removePrewrite(early)
             else if (!this.#commit(early, emit)) isComplete = false
           }
           this.#early = []
@@ -81,7 +81,7 @@ export class RowReader {
   }
 
   /** Frees the memory of all values that are not committed yet. */
-  forgetPrewrites(): void {
+  dropPrewrites(): void {
     this.#prewrites.clear()
     this.#count(-this.#prewriteBytes)
   }
@@ -93,15 +93,15 @@ export class RowReader {
 
   #prewrite(row: Event_Row): void {
     if (this.#source.userKey(row.key) === undefined) return
-    this.#end(row)
-    this.#prewrites.set(nameOf(row), row)
+    this.#removePrewrite(row)
+    this.#prewrites.set(prewriteKey(row), row)
     this.#count(sizeOf(row))
   }
 
   /** Returns false if the prewrite is missing. */
   #commit(row: Event_Row, emit: (change: Change) => void): boolean {
     if (this.#source.userKey(row.key) === undefined) return true
-    const prewrite = this.#end(row)
+    const prewrite = this.#removePrewrite(row)
     if (prewrite !== undefined) this.#emit(row, prewrite, emit)
     // A deletion has no value that could be missing.
     else if (row.opType === OpType.DELETE) this.#emit(row, row, emit)
@@ -110,9 +110,9 @@ export class RowReader {
   }
 
   /** Removes the prewrite that `row` belongs to. */
-  #end(row: Event_Row): Event_Row | undefined {
+  #removePrewrite(row: Event_Row): Event_Row | undefined {
     if (this.#prewrites.size === 0) return undefined
-    const name = nameOf(row)
+    const name = prewriteKey(row)
     const prewrite = this.#prewrites.get(name)
     if (prewrite === undefined) return undefined
     this.#prewrites.delete(name)
@@ -125,8 +125,8 @@ export class RowReader {
     if (key === undefined) return
     emit({
       kind: this.#source.kind,
-      key: this.#own(key),
-      value: opType === OpType.DELETE ? undefined : this.#own(value),
+      key: this.#toOwned(key),
+      value: opType === OpType.DELETE ? undefined : this.#toOwned(value),
       timestamp: row.commitTs,
       startTimestamp: row.startTs,
       expiresAtUnixSeconds: Number(row.expireTsUnixSecs),
@@ -135,7 +135,7 @@ export class RowReader {
 }
 
 /** The start timestamp distinguishes successive transactions that write the same key. */
-function nameOf({ startTs, key }: Event_Row): string {
+function prewriteKey({ startTs, key }: Event_Row): string {
   return `${startTs}/${keyName(key)}`
 }
 

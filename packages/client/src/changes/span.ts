@@ -1,5 +1,4 @@
-import { compareBytes, equalBytes, type RegionWithLeader, type Timestamp } from '@stratakv/core'
-import type { ByteRange } from '../bytes.ts'
+import { compareBytes, equalBytes, type KeyRange, type RegionWithLeader, type Timestamp } from '@stratakv/core'
 import type { CallScope } from '../call-scope.ts'
 import type { ChangeSource } from './change-source.ts'
 
@@ -7,7 +6,7 @@ import type { ChangeSource } from './change-source.ts'
 export interface Span {
   readonly source: ChangeSource
   /** The range, encoded like region boundaries. */
-  readonly keys: ByteRange
+  readonly keys: KeyRange
   /** All changes to these keys up to this timestamp have arrived. */
   resolved: Timestamp
   /** Backoff state since the span was last live. Undefined if there has been no backoff. */
@@ -16,7 +15,7 @@ export interface Span {
 
 /** The part of a range that one region holds. */
 export interface RoutedKeys {
-  readonly keys: ByteRange
+  readonly keys: KeyRange
   readonly route: RegionWithLeader
 }
 
@@ -25,9 +24,9 @@ export interface RoutedKeys {
  * cover the whole range.
  */
 export function divideKeys(
-  keys: ByteRange,
+  keys: KeyRange,
   routes: readonly RegionWithLeader[],
-): { readonly parts: readonly RoutedKeys[]; readonly rest: ByteRange | undefined } {
+): { readonly parts: readonly RoutedKeys[]; readonly rest: KeyRange | undefined } {
   const parts: RoutedKeys[] = []
   let rest = keys
   for (;;) {
@@ -46,7 +45,7 @@ export function divideKeys(
   }
 }
 
-export function isWithinRegion(keys: ByteRange, route: RegionWithLeader): boolean {
+export function isWithinRegion(keys: KeyRange, route: RegionWithLeader): boolean {
   return divideKeys(keys, [route]).rest === undefined
 }
 

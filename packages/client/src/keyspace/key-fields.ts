@@ -2,8 +2,8 @@ import type { MethodDefinition } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import type * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { InvalidArgumentError } from '../errors.ts'
-import { stripKeyError, stripLock, stripPair } from './answer-keys.ts'
 import type { KeyspaceKeys } from './keyspace-keys.ts'
+import { stripKeyError, stripLock, stripPair } from './response-keys.ts'
 
 /** Translates the keys of one command. Messages are never modified in place, because their senders may reuse them. */
 export interface KeyFields<Req, Res> {
@@ -46,7 +46,7 @@ const table = new Map<Method, KeyFields<unknown, unknown>>([
   entry(tikvMethods.rawBatchDelete, { request: rawKeys }),
   entry(tikvMethods.rawBatchPut, {
     request: (request, keys) => {
-      refuseColumnFamily(request)
+      rejectColumnFamily(request)
       return { ...request, pairs: request.pairs.map((pair) => ({ ...pair, key: keys.add(pair.key) })) }
     },
   }),
@@ -139,7 +139,7 @@ function bounds<Req extends WithBounds>(request: Req, keys: KeyspaceKeys): Req {
 }
 
 function rawKey<Req extends { readonly key: Uint8Array } & WithColumnFamily>(request: Req, keys: KeyspaceKeys): Req {
-  refuseColumnFamily(request)
+  rejectColumnFamily(request)
   return oneKey(request, keys)
 }
 
@@ -147,18 +147,21 @@ function rawKeys<Req extends { readonly keys: readonly Uint8Array[] } & WithColu
   request: Req,
   keys: KeyspaceKeys,
 ): Req {
-  refuseColumnFamily(request)
+  rejectColumnFamily(request)
   return manyKeys(request, keys)
 }
 
 function rawBounds<Req extends WithBounds & WithColumnFamily>(request: Req, keys: KeyspaceKeys): Req {
-  refuseColumnFamily(request)
+  rejectColumnFamily(request)
   return bounds(request, keys)
 }
 
-function refuseColumnFamily({ cf }: WithColumnFamily): void {
+function rejectColumnFamily({ cf }: WithColumnFamily): void {
   if (cf !== '')
-    throw new InvalidArgumentError('columnFamily', `is not supported in a keyspace, because API V2 has no column families (got ${cf})`)
+    throw new InvalidArgumentError(
+      'columnFamily',
+      `is not supported in a keyspace, because API V2 has no column families (got ${cf})`,
+    )
 }
 
 function mutations(given: readonly kvrpcpb.Mutation[], keys: KeyspaceKeys): kvrpcpb.Mutation[] {

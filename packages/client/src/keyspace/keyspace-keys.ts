@@ -45,8 +45,7 @@ export class KeyspaceKeys {
   strip(key: Uint8Array): Uint8Array {
     if (key.length === 0) return key
     for (let at = 0; at < keyspacePrefixBytes; at++) {
-      if (key[at] !== this.#prefix[at])
-        throw new ProtocolViolationError('a store returned a key from another keyspace')
+      if (key[at] !== this.#prefix[at]) throw new ProtocolViolationError('a store returned a key from another keyspace')
     }
     return key.subarray(keyspacePrefixBytes)
   }

@@ -45,8 +45,8 @@ export class KeyspaceRegions implements RegionRequests {
     const translated = fields.request(request, this.#keys)
     // Reuse the key from the translated request, which already has the prefix.
     const boundary = fields.keyOf === undefined ? this.#keys.boundary(key) : encodeBytes(fields.keyOf(translated))
-    const answer = this.#regions.callKey(scope, command, boundary, translated)
-    return fields.response === undefined ? answer : chain(answer, (response) => fields.response!(response, this.#keys))
+    const result = this.#regions.callKey(scope, command, boundary, translated)
+    return fields.response === undefined ? result : chain(result, (response) => fields.response!(response, this.#keys))
   }
 
   callRegion<Req extends RegionRequest, Res extends RegionResponse>(
@@ -57,17 +57,17 @@ export class KeyspaceRegions implements RegionRequests {
   ): MaybePromise<Res | RegionMoved> {
     assert(region instanceof RegionPart, 'the region must come from locate or groupByRegion')
     const fields = fieldsOf(command)
-    const answer = this.#regions.callRegion(scope, command, region.whole, fields.request(request, this.#keys))
-    if (fields.response === undefined) return answer
-    return chain(answer, (response) => (response === 'moved' ? response : fields.response!(response, this.#keys)))
+    const result = this.#regions.callRegion(scope, command, region.whole, fields.request(request, this.#keys))
+    if (fields.response === undefined) return result
+    return chain(result, (response) => (response === 'moved' ? response : fields.response!(response, this.#keys)))
   }
 
   locate(scope: CallScope, key: Uint8Array): MaybePromise<Region> {
     return chain(this.#regions.locate(scope, this.#keys.boundary(key)), (region) => this.#partOf(region))
   }
 
-  locateOnwards(scope: CallScope, key: Uint8Array, end: Uint8Array): MaybePromise<Region> {
-    const found = this.#regions.locateOnwards(scope, this.#keys.boundary(key), this.#keys.endBoundary(end))
+  locateWithPrefetch(scope: CallScope, key: Uint8Array, end: Uint8Array): MaybePromise<Region> {
+    const found = this.#regions.locateWithPrefetch(scope, this.#keys.boundary(key), this.#keys.endBoundary(end))
     return chain(found, (region) => this.#partOf(region))
   }
 

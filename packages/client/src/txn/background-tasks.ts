@@ -5,12 +5,12 @@ export interface BackgroundTasksOptions {
    * Maximum number of concurrent background tasks. At the limit, callers do the work inline before they return.
    * Default: 256.
    */
-  readonly maxTaskCount: number
+  readonly maxTasks: number
   /** How long `close` waits for running tasks before it aborts them, in milliseconds. Default: 5000. */
-  readonly closeWaitMs: number
+  readonly closeTimeoutMs: number
 }
 
-export const defaultBackgroundTasksOptions: BackgroundTasksOptions = { maxTaskCount: 256, closeWaitMs: 5000 }
+export const defaultBackgroundTasksOptions: BackgroundTasksOptions = { maxTasks: 256, closeTimeoutMs: 5000 }
 
 /**
  * Runs work that no caller waits for: committing secondary keys, rolling back failed transactions, and resolving locks
@@ -34,7 +34,7 @@ export class BackgroundTasks {
 
   /** Starts the task, or returns false if the limit is reached or this is closed. Errors from the task are ignored. */
   start(task: (signal: AbortSignal) => Promise<void>): boolean {
-    if (this.#isClosed || this.#running.size >= this.#options.maxTaskCount) return false
+    if (this.#isClosed || this.#running.size >= this.#options.maxTasks) return false
     const abort = new AbortController()
     const running = task(abort.signal).then(ignore, ignore)
     this.#running.set(running, abort)
@@ -49,7 +49,7 @@ export class BackgroundTasks {
 
   /** Waits for running tasks, for at most `closeTimeoutMs`, and then aborts them. Idempotent. */
   async close(): Promise<void> {
-    const timer = this.#clock.after(this.#options.closeWaitMs, () => this.#stop())
+    const timer = this.#clock.after(this.#options.closeTimeoutMs, () => this.#stop())
     await this.idle()
     timer.cancel()
     this.#stop()

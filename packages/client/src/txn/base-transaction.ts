@@ -1,5 +1,5 @@
-import { checkArgument, checkNoSurplus, type Timestamp } from '@stratakv/core'
-import { type ByteRange, type Bytes, type KeyRange, toByteRange } from '../bytes.ts'
+import { checkArgument, checkNoSurplus, type KeyRange, type Timestamp } from '@stratakv/core'
+import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
 import type { KeyValue } from '../raw-options.ts'
 import { bufferedScan } from './buffered-scan.ts'
@@ -13,14 +13,14 @@ import { scanPairs, type TxnScanOptions, validScanOptions } from './snapshot-sca
 import { type TxnCallOptions, type TxnEnv, validCallOptions } from './txn-env.ts'
 
 /** Matches TiDB's default for `innodb_lock_wait_timeout`. */
-export const defaultLockWaitMs = 50_000
+export const defaultLockWaitTimeoutMs = 50_000
 
 export interface TransactionOptions extends CommitOptions, Partial<MemBufferLimits> {
   /**
    * Pessimistic transactions only: how long one call may wait for other transactions' locks, in milliseconds. Default:
-   * {@link defaultLockWaitMs}.
+   * {@link defaultLockWaitTimeoutMs}.
    */
-  readonly lockWaitMs?: number | undefined
+  readonly lockWaitTimeoutMs?: number | undefined
 }
 
 /**
@@ -68,11 +68,11 @@ export abstract class BaseTransaction implements AsyncDisposable {
   /** Returns the value of `key`, or `undefined` if it does not exist. */
   async get(key: Bytes, options?: TxnCallOptions, ...surplus: []): Promise<Uint8Array | undefined> {
     this.checkActive()
-    const own = this.buffer.read(this.env.bytes.call.takeArgument('key', key))
+    const buffered = this.buffer.read(this.env.bytes.call.copyArgument('key', key))
     checkArgument('options', options, validCallOptions)
     checkNoSurplus(2, surplus)
-    if (own === undefined) return await this.#snapshot.get(key, options)
-    return own === 'deleted' ? undefined : new Uint8Array(own)
+    if (buffered === undefined) return await this.#snapshot.get(key, options)
+    return buffered === 'deleted' ? undefined : new Uint8Array(buffered)
   }
 
   /** Returns the values in the order of `keys`, with `undefined` for missing keys. */
@@ -82,13 +82,13 @@ export abstract class BaseTransaction implements AsyncDisposable {
     ...surplus: []
   ): Promise<(Uint8Array | undefined)[]> {
     this.checkActive()
-    const own = this.env.bytes.call.takeKeys(keys).map((key) => this.buffer.read(key))
+    const buffered = this.env.bytes.call.copyKeys(keys).map((key) => this.buffer.read(key))
     checkArgument('options', options, validCallOptions)
     checkNoSurplus(2, surplus)
-    const missing = keys.filter((_, index) => own[index] === undefined)
+    const missing = keys.filter((_, index) => buffered[index] === undefined)
     const stored = missing.length === 0 ? [] : await this.#snapshot.batchGet(missing, options)
     let next = 0
-    return own.map((read) => {
+    return buffered.map((read) => {
       if (read === undefined) return stored[next++]
       return read === 'deleted' ? undefined : new Uint8Array(read)
     })
@@ -98,7 +98,7 @@ export abstract class BaseTransaction implements AsyncDisposable {
    * Iterates over the pairs in `range` in ascending key order, including the transaction's own writes as of the start
    * of the loop. Pages are fetched lazily, and leaving the loop ends the scan.
    */
-  scan(range: KeyRange = {}, options?: TxnScanOptions, ...surplus: []): AsyncGenerator<KeyValue, void, undefined> {
+  scan(range: KeyRangeInput = {}, options?: TxnScanOptions, ...surplus: []): AsyncGenerator<KeyValue, void, undefined> {
     const bytes = toByteRange(this.env.bytes.call, range)
     checkArgument('options', options, validScanOptions)
     checkNoSurplus(2, surplus)
@@ -107,7 +107,7 @@ export abstract class BaseTransaction implements AsyncDisposable {
 
   /** Like `scan`, but iterates over `[start, end)` in descending key order. */
   reverseScan(
-    range: KeyRange = {},
+    range: KeyRangeInput = {},
     options?: TxnScanOptions,
     ...surplus: []
   ): AsyncGenerator<KeyValue, void, undefined> {
@@ -126,7 +126,7 @@ export abstract class BaseTransaction implements AsyncDisposable {
     checkNoSurplus(2, surplus)
     this.checkActive()
     const { written } = this.env.bytes
-    this.buffer.put(written.takeArgument('key', key), written.takeArgument('value', value))
+    this.buffer.put(written.copyArgument('key', key), written.copyArgument('value', value))
   }
 
   /**
@@ -138,20 +138,20 @@ export abstract class BaseTransaction implements AsyncDisposable {
     checkNoSurplus(2, surplus)
     this.checkActive()
     const { written } = this.env.bytes
-    this.buffer.insert(written.takeArgument('key', key), written.takeArgument('value', value))
+    this.buffer.insert(written.copyArgument('key', key), written.copyArgument('value', value))
   }
 
   /** Deletes `key`. A missing key is not an error. @throws the errors of `put` */
   delete(key: Bytes, ...surplus: []): void {
     checkNoSurplus(1, surplus)
     this.checkActive()
-    this.buffer.delete(this.env.bytes.written.takeArgument('key', key))
+    this.buffer.delete(this.env.bytes.written.copyArgument('key', key))
   }
 
   /**
    * Commits all writes atomically. Resolves to the commit timestamp, or `undefined` if there was nothing to write.
    *
-   * @throws WriteConflictError, TransactionRolledBackError, KeyExistsError, KeyRefusedError, BackoffExhaustedError,
+   * @throws WriteConflictError, TransactionRolledBackError, KeyExistsError, KeyRejectedError, BackoffExhaustedError,
    * CallAbortedError if the transaction had no effect
    * @throws UndeterminedCommitError if it may or may not have been committed
    * @throws TransactionFinishedError
@@ -215,7 +215,7 @@ export abstract class BaseTransaction implements AsyncDisposable {
   }
 
   async *#scan(
-    bytes: ByteRange,
+    bytes: KeyRange,
     options: TxnScanOptions & { readonly reverse: boolean },
   ): AsyncGenerator<KeyValue, void, undefined> {
     this.checkActive()
@@ -228,9 +228,9 @@ export abstract class BaseTransaction implements AsyncDisposable {
 /** Not marked as a write, because commit errors already state whether the commit took effect. */
 const commitKind = { name: 'txn_commit', isWrite: false }
 
-function limitsOf({ maxEntryCount, maxEntryBytes, maxTransactionBytes }: TransactionOptions): Partial<MemBufferLimits> {
+function limitsOf({ maxEntries, maxEntryBytes, maxTransactionBytes }: TransactionOptions): Partial<MemBufferLimits> {
   return {
-    ...(maxEntryCount === undefined ? {} : { maxEntryCount }),
+    ...(maxEntries === undefined ? {} : { maxEntries }),
     ...(maxEntryBytes === undefined ? {} : { maxEntryBytes }),
     ...(maxTransactionBytes === undefined ? {} : { maxTransactionBytes }),
   }

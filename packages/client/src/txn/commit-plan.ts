@@ -6,8 +6,8 @@ import type { Mutation } from './mem-buffer.ts'
  */
 export const maxBatchBytes = 16 * 1024
 /** Limits for async commit (client-go's defaults). The primary's lock lists all other keys, so they must be few and short. */
-export const maxAsyncCommitKeyCount = 256
-export const maxAsyncCommitKeyBytes = 4096
+const maxAsyncCommitKeyCount = 256
+const maxAsyncCommitKeyBytes = 4096
 
 /** Minimum lock TTL. A small transaction commits well within it. */
 export const minLockTtlMs = 3000
@@ -69,7 +69,7 @@ export function lockTtlMs(bytes: number, ageMs: number): number {
 }
 
 /** Splits the mutations of one region into requests, in order. `indexes` are their positions in `mutations`. */
-export function cutBatches(mutations: readonly Mutation[], indexes: readonly number[]): number[][] {
+export function splitBatches(mutations: readonly Mutation[], indexes: readonly number[]): number[][] {
   const batches: number[][] = []
   let batch: number[] = []
   let bytes = 0

@@ -2,18 +2,18 @@ import type { Timestamp } from '@stratakv/core'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'
-import { AnswerWatch } from './answer-watch.ts'
 import { txnCommands } from './commands.ts'
-import { type CommitPlan, cutBatches, leavesLock, planCommit } from './commit-plan.ts'
+import { type CommitPlan, leavesLock, planCommit, splitBatches } from './commit-plan.ts'
 import type { CommittingTxn } from './committing-txn.ts'
 import { ProtocolViolationError, SnapshotTooOldError, UndeterminedCommitError } from './errors.ts'
 import { freshTimestamp } from './fresh-timestamp.ts'
-import { failureOf } from './key-error.ts'
+import { extractKeyError } from './key-error.ts'
 import { LockHeartbeat } from './lock-heartbeat.ts'
 import type { Mutation } from './mem-buffer.ts'
 import { inParallel } from './parallel.ts'
-import { type CommitOffer, Prewriter } from './prewriter.ts'
+import { type FastCommitOptions, Prewriter } from './prewriter.ts'
 import type { TxnEnv } from './txn-env.ts'
+import { UndeterminedTracker } from './undetermined-tracker.ts'
 
 export interface CommitOptions {
   /** Attempts async commit, which returns after one round of requests. Stores may fall back to 2PC. Default: true. */
@@ -52,7 +52,7 @@ export class Committer {
   /**
    * Commits the transaction. Resolves to the commit timestamp, or `undefined` if there were only existence checks.
    *
-   * @throws WriteConflictError, TransactionRolledBackError, KeyExistsError, KeyRefusedError, BackoffExhaustedError,
+   * @throws WriteConflictError, TransactionRolledBackError, KeyExistsError, KeyRejectedError, BackoffExhaustedError,
    * CallAbortedError if the transaction had no effect
    * @throws UndeterminedCommitError if it may or may not have been committed
    */
@@ -60,16 +60,16 @@ export class Committer {
     const heartbeat = new LockHeartbeat(this.#env, this.#txn, this.#plan.primary)
     let prewriter: Prewriter | undefined
     try {
-      prewriter = new Prewriter(this.#env, this.#txn, this.#plan, await this.#offer(scope))
+      prewriter = new Prewriter(this.#env, this.#txn, this.#plan, await this.#fastCommit(scope))
       const prewritten = await prewriter.run(scope)
       if (this.#locking.length === 0) return undefined
-      if (prewritten.type === 'one-phase-committed') return this.#learn(prewritten.commitTs)
+      if (prewritten.type === 'one-phase-committed') return this.#cacheCommitTs(prewritten.commitTs)
       if (prewritten.type === 'async-committed') {
         await this.#commitInBackground(scope, prewritten.commitTs, this.#locking)
-        return this.#learn(prewritten.commitTs)
+        return this.#cacheCommitTs(prewritten.commitTs)
       }
       const { commitTs, rest } = await this.#commitPrimary(scope)
-      this.#learn(commitTs)
+      this.#cacheCommitTs(commitTs)
       await this.#commitInBackground(scope, commitTs, rest)
       if (!prewritten.wasOnePhase) return commitTs
       return await this.#actualCommitTs(scope).catch((error) => {
@@ -86,13 +86,13 @@ export class Committer {
     }
   }
 
-  async #offer(scope: CallScope): Promise<CommitOffer> {
+  async #fastCommit(scope: CallScope): Promise<FastCommitOptions> {
     const { asyncCommit = true, onePhaseCommit = true } = this.#options
-    const canOffer = this.#plan.fitsAsyncCommit && this.#env.offers.areWelcome
-    const offer = { asyncCommit: canOffer && asyncCommit, onePhase: canOffer && onePhaseCommit }
-    if (!offer.asyncCommit && !offer.onePhase) return { ...offer, minCommitTs: 0n }
+    const isEligible = this.#plan.fitsAsyncCommit && this.#env.fastCommitGate.isEnabled
+    const fastCommit = { asyncCommit: isEligible && asyncCommit, onePhase: isEligible && onePhaseCommit }
+    if (!fastCommit.asyncCommit && !fastCommit.onePhase) return { ...fastCommit, minCommitTs: 0n }
     // For linearizability, the commit timestamp must exceed that of everything committed so far, on any store.
-    return { ...offer, minCommitTs: (await freshTimestamp(this.#env, scope)) + 1n }
+    return { ...fastCommit, minCommitTs: (await freshTimestamp(this.#env, scope)) + 1n }
   }
 
   /**
@@ -101,32 +101,32 @@ export class Committer {
    */
   async #commitPrimary(scope: CallScope): Promise<{ commitTs: Timestamp; rest: readonly Mutation[] }> {
     const keys = this.#locking.map(({ key }) => encodeBytes(key))
-    const watch = new AnswerWatch(scope)
+    const tracker = new UndeterminedTracker(scope)
     let commitTs = await freshTimestamp(this.#env, scope)
     try {
       for (;;) {
         const groups = await this.#env.regions.groupByRegion(scope, keys)
         // The primary is the first key, and the groups are in order of first occurrence. So it is the first key of the first group.
         const [{ region, indexes }] = groups as [(typeof groups)[0]]
-        const [positions] = cutBatches(this.#locking, indexes) as [number[]]
+        const [positions] = splitBatches(this.#locking, indexes) as [number[]]
         const batch = positions.map((position) => this.#locking[position]!)
         const request = this.#commitRequest(commitTs, batch)
         const response = await this.#env.regions.callRegion(scope, txnCommands.commit, region, request)
         if (response === 'moved') continue
-        const failure = response.error?.abort ? failureOf(response.error, this.#txn.startTs) : undefined
+        const failure = response.error?.abort ? extractKeyError(response.error, this.#txn.startTs) : undefined
         // Below the GC safe point, the store cannot know the outcome of an earlier attempt.
         if (failure instanceof SnapshotTooOldError) throw failure
-        watch.answered()
+        tracker.onResponse()
         if (response.error === undefined) {
           const sent = new Set(positions)
           return { commitTs, rest: this.#locking.filter((_, position) => !sent.has(position)) }
         }
         // `commitTsExpired` means that a reader has pushed min_commit_ts past our timestamp, so get a new one.
-        if (response.error.commitTsExpired === undefined) throw failureOf(response.error, this.#txn.startTs)
+        if (response.error.commitTsExpired === undefined) throw extractKeyError(response.error, this.#txn.startTs)
         commitTs = await freshTimestamp(this.#env, scope)
       }
     } catch (error) {
-      if (watch.mayHaveRun) throw new UndeterminedCommitError(this.#txn.startTs, error)
+      if (tracker.isUndetermined) throw new UndeterminedCommitError(this.#txn.startTs, error)
       throw error
     }
   }
@@ -145,7 +145,7 @@ export class Committer {
       const request = this.#commitRequest(commitTs, batch)
       const response = await this.#env.regions.callRegion(part, txnCommands.commit, region, request)
       if (response === 'moved') return this.#commitRest(part, commitTs, batch)
-      if (response.error !== undefined) this.#env.onLostSecondary(failureOf(response.error, this.#txn.startTs))
+      if (response.error !== undefined) this.#env.onLostSecondary(extractKeyError(response.error, this.#txn.startTs))
     })
   }
 
@@ -177,7 +177,7 @@ export class Committer {
       mutations.map(({ key }) => encodeBytes(key)),
     )
     const batches = groups.flatMap(({ region, indexes }) =>
-      cutBatches(mutations, indexes).map((batch) => ({ region, batch: batch.map((index) => mutations[index]!) })),
+      splitBatches(mutations, indexes).map((batch) => ({ region, batch: batch.map((index) => mutations[index]!) })),
     )
     await inParallel(batches, maxRequestsInFlight, ({ region, batch }) => send(scope.fork(), region, batch))
   }
@@ -207,11 +207,11 @@ export class Committer {
         `transaction ${this.#txn.startTs} was committed, but its primary has no commit record`,
       )
     }
-    return this.#learn(response.commitVersion)
+    return this.#cacheCommitTs(response.commitVersion)
   }
 
-  #learn(commitTs: Timestamp): Timestamp {
-    this.#env.locks.learn(this.#txn.startTs, { type: 'committed', commitTs })
+  #cacheCommitTs(commitTs: Timestamp): Timestamp {
+    this.#env.locks.cacheStatus(this.#txn.startTs, { type: 'committed', commitTs })
     return commitTs
   }
 }

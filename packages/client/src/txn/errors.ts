@@ -14,7 +14,9 @@ export class WriteConflictError extends ClientError {
   readonly conflictCommitTs: Timestamp
   constructor(startTs: Timestamp, key: Uint8Array, conflictStartTs: Timestamp, conflictCommitTs: Timestamp) {
     const other = conflictCommitTs === 0n ? 'is still running' : `committed at ${conflictCommitTs}`
-    super(`write conflict in transaction ${startTs}: key ${toHex(key)} was written by transaction ${conflictStartTs}, which ${other}`)
+    super(
+      `write conflict in transaction ${startTs}: key ${toHex(key)} was written by transaction ${conflictStartTs}, which ${other}`,
+    )
     this.startTs = startTs
     this.key = key
     this.conflictStartTs = conflictStartTs
@@ -42,14 +44,14 @@ export class DeadlockError extends ClientError {
    * The deadlock cycle: each transaction waits for that of the next entry, and the last for the first. Empty if the
    * store does not report it.
    */
-  readonly circle: readonly LockWaitEdge[]
-  constructor(startTs: Timestamp, key: Uint8Array, lockStartTs: Timestamp, circle: readonly LockWaitEdge[]) {
+  readonly waitChain: readonly LockWaitEdge[]
+  constructor(startTs: Timestamp, key: Uint8Array, lockStartTs: Timestamp, waitChain: readonly LockWaitEdge[]) {
     super(
       `deadlock: transaction ${startTs} was rolled back because key ${toHex(key)} is locked by transaction ${lockStartTs}, which is waiting for it`,
     )
     this.startTs = startTs
     this.key = key
-    this.circle = circle
+    this.waitChain = waitChain
   }
 }
 
@@ -104,7 +106,9 @@ export class EntryTooLargeError extends ClientError {
   readonly entryBytes: number
   readonly maxEntryBytes: number
   constructor(key: Uint8Array, entryBytes: number, maxEntryBytes: number) {
-    super(`entry is too large: key ${toHex(key)} and its value have ${entryBytes} bytes, but maxEntryBytes is ${maxEntryBytes}`)
+    super(
+      `entry is too large: key ${toHex(key)} and its value have ${entryBytes} bytes, but maxEntryBytes is ${maxEntryBytes}`,
+    )
     this.key = key
     this.entryBytes = entryBytes
     this.maxEntryBytes = maxEntryBytes
@@ -114,13 +118,13 @@ export class EntryTooLargeError extends ClientError {
 /** The write would exceed a limit of the transaction. It was not added; the transaction is unchanged. */
 export class TransactionTooLargeError extends ClientError {
   readonly code = 'CLIENT_TRANSACTION_TOO_LARGE'
-  readonly limit: 'maxEntryCount' | 'maxTransactionBytes'
-  readonly wanted: number
+  readonly limit: 'maxEntries' | 'maxTransactionBytes'
+  readonly requested: number
   readonly max: number
-  constructor(limit: 'maxEntryCount' | 'maxTransactionBytes', wanted: number, max: number) {
-    super(`the transaction is too large: with this write it would reach ${wanted}, and ${limit} is ${max}`)
+  constructor(limit: 'maxEntries' | 'maxTransactionBytes', requested: number, max: number) {
+    super(`the transaction is too large: with this write it would reach ${requested}, and ${limit} is ${max}`)
     this.limit = limit
-    this.wanted = wanted
+    this.requested = requested
     this.max = max
   }
 }
@@ -153,8 +157,8 @@ export class SnapshotTooOldError extends ClientError {
 }
 
 /** A store rejected a key or a transaction with a non-retryable error, e.g. because the key is too large. */
-export class KeyRefusedError extends ClientError {
-  readonly code = 'CLIENT_KEY_REFUSED'
+export class KeyRejectedError extends ClientError {
+  readonly code = 'CLIENT_KEY_REJECTED'
   /** The store's human-readable error message. */
   readonly detail: string
   constructor(detail: string) {

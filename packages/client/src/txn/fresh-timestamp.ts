@@ -1,5 +1,5 @@
 import type { PlacementDriver, Timestamp } from '@stratakv/core'
-import { askUntilAnswered, type CallScope } from '../call-scope.ts'
+import { type CallScope, retryPdRequest } from '../call-scope.ts'
 import { TimestampUnavailableError } from './errors.ts'
 
 /**
@@ -10,6 +10,6 @@ export function freshTimestamp(
   { placementDriver }: { readonly placementDriver: PlacementDriver },
   scope: CallScope,
 ): Promise<Timestamp> {
-  const failed = (cause: unknown) => new TimestampUnavailableError('timestamp', cause)
-  return askUntilAnswered(scope, () => placementDriver.timestamps(1), failed)
+  const wrapError = (cause: unknown) => new TimestampUnavailableError('timestamp', cause)
+  return retryPdRequest(scope, () => placementDriver.timestamps(1), wrapError)
 }

@@ -5,7 +5,7 @@ import type { CallScope } from '../call-scope.ts'
 import { txnCommands } from './commands.ts'
 import { managedLockTtlMs } from './commit-plan.ts'
 import type { CommittingTxn } from './committing-txn.ts'
-import { failureOf, isWorthRestarting } from './key-error.ts'
+import { extractKeyError, isRetryableTxnError } from './key-error.ts'
 import { keyName } from './key-name.ts'
 import { LockAcquisition } from './lock-acquisition.ts'
 import { LockHeartbeat } from './lock-heartbeat.ts'
@@ -37,7 +37,7 @@ export class HeldLocks {
    * Set once the transaction can no longer commit, because it deadlocked or lost a lock. All later calls fail with this
    * error.
    */
-  #end: unknown
+  #fatalError: unknown
   /** Settles once all calls so far have finished. Never rejects. */
   #lastCall: Promise<unknown> = Promise.resolve()
   /** Resolves once the released locks have been removed. Rejects if some may remain. */
@@ -60,7 +60,7 @@ export class HeldLocks {
    * @throws the errors of LockAcquisition; KeyExistsError, TransactionTooLargeError from the buffer
    */
   lock(scope: CallScope, keys: readonly Uint8Array[], waitMs: number): Promise<void> {
-    return this.#inTurn(scope, () => {
+    return this.#serialize(scope, () => {
       const mutations = keys.map(
         (key): Mutation => ({ kind: this.#buffer.kindOf(key) ?? 'lock', key, value: emptyBytes }),
       )
@@ -74,7 +74,7 @@ export class HeldLocks {
    * @throws the errors of LockAcquisition
    */
   lockWritten(scope: CallScope, waitMs: number): Promise<void> {
-    return this.#inTurn(scope, async () => {
+    return this.#serialize(scope, async () => {
       if (this.#held.size === 0) return
       const written = this.#buffer.mutations().map(({ kind, key }): Mutation => ({ kind, key, value: emptyBytes }))
       await this.#acquire(scope, written, waitMs)
@@ -85,7 +85,7 @@ export class HeldLocks {
    * Transfers ownership of the locks to a commit, which keeps them alive and removes them. Returns `undefined` if there
    * are none; otherwise all buffered keys must be locked.
    */
-  handOver(): { readonly txn: CommittingTxn; readonly mutations: readonly Mutation[] } | undefined {
+  transferToCommit(): { readonly txn: CommittingTxn; readonly mutations: readonly Mutation[] } | undefined {
     if (this.#held.size === 0) return undefined
     this.#heartbeat?.stop()
     const primary = keyName(this.#primary!)
@@ -117,26 +117,26 @@ export class HeldLocks {
     })
   }
 
-  async #inTurn(scope: CallScope, work: () => Promise<void>): Promise<void> {
+  async #serialize(scope: CallScope, work: () => Promise<void>): Promise<void> {
     this.#runningCount++
     const before = this.#lastCall
-    const turn = (async () => {
+    const call = (async () => {
       await before
-      if (this.#end !== undefined) throw this.#end
-      scope.check()
+      if (this.#fatalError !== undefined) throw this.#fatalError
+      scope.throwIfAborted()
       // A late rollback could remove a lock that this call reacquires.
-      if (this.#released !== undefined) await scope.within(this.#released)
+      if (this.#released !== undefined) await scope.withinBudget(this.#released)
       this.#released = undefined
       try {
         await work()
       } catch (error) {
-        if (isWorthRestarting(error, this.#txn.startTs)) this.#end = error
+        if (isRetryableTxnError(error, this.#txn.startTs)) this.#fatalError = error
         throw error
       }
     })()
-    this.#lastCall = turn.catch(() => {})
+    this.#lastCall = call.catch(() => {})
     try {
-      await turn
+      await call
     } finally {
       this.#runningCount--
     }
@@ -161,8 +161,8 @@ export class HeldLocks {
       deadline: this.#env.clock.now() + waitMs,
     })
     try {
-      await acquisition.run(scope, keys).finally(() => this.#raise(acquisition.forUpdateTs))
-      this.#buffer.found(acquisition.values)
+      await acquisition.run(scope, keys).finally(() => this.#raiseForUpdateTs(acquisition.forUpdateTs))
+      this.#buffer.addLocked(acquisition.values)
       for (const { key } of keys) this.#held.set(keyName(key), key)
     } catch (error) {
       this.#rollBack(keys.map(({ key }) => key))
@@ -170,7 +170,7 @@ export class HeldLocks {
     }
   }
 
-  #raise(forUpdateTs: Timestamp): void {
+  #raiseForUpdateTs(forUpdateTs: Timestamp): void {
     if (forUpdateTs > this.#forUpdateTs) this.#forUpdateTs = forUpdateTs
   }
 
@@ -199,15 +199,15 @@ export class HeldLocks {
     const groups = await regions.groupByRegion(scope, keys.map(encodeBytes))
     await inParallel(groups, maxRequestsInFlight, async ({ region, indexes }) => {
       const part = scope.fork()
-      const own = indexes.map((index) => keys[index]!)
+      const regionKeys = indexes.map((index) => keys[index]!)
       const request = kvrpcpb.PessimisticRollbackRequest.create({
         startVersion: this.#txn.startTs,
         forUpdateTs: this.#forUpdateTs,
-        keys: own,
+        keys: regionKeys,
       })
       const response = await regions.callRegion(part, txnCommands.pessimisticRollback, region, request)
-      if (response === 'moved') return this.#removeLocks(part, own)
-      if (response.errors.length > 0) throw failureOf(response.errors[0]!, this.#txn.startTs)
+      if (response === 'moved') return this.#removeLocks(part, regionKeys)
+      if (response.errors.length > 0) throw extractKeyError(response.errors[0]!, this.#txn.startTs)
     })
   }
 }

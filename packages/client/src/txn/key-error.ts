@@ -4,7 +4,7 @@ import { apiVersionMismatch } from '../errors.ts'
 import {
   DeadlockError,
   KeyExistsError,
-  KeyRefusedError,
+  KeyRejectedError,
   SnapshotTooOldError,
   TransactionRolledBackError,
   WriteConflictError,
@@ -17,7 +17,7 @@ const lostLockText = /PessimisticLock(NotFound|RolledBack)/
  * Converts a key error other than a lock to a client error. Older stores send text where newer ones set fields, and
  * some send both. Fields take precedence, then `retryable`, then `abort` (client-go `error/error.go`, ExtractKeyErr).
  */
-export function failureOf(error: KeyError, startTs: Timestamp): StrataError {
+export function extractKeyError(error: KeyError, startTs: Timestamp): StrataError {
   const { conflict, alreadyExist, txnLockNotFound, deadlock, retryable, abort } = error
   if (conflict !== undefined) {
     return new WriteConflictError(startTs, conflict.key, conflict.conflictTs, conflict.conflictCommitTs)
@@ -25,24 +25,28 @@ export function failureOf(error: KeyError, startTs: Timestamp): StrataError {
   if (alreadyExist !== undefined) return new KeyExistsError(alreadyExist.key)
   if (txnLockNotFound !== undefined) return new TransactionRolledBackError(startTs, 'lock not found')
   if (deadlock !== undefined) {
-    const circle = deadlock.waitChain.map(({ txn, waitForTxn, key }) => ({ startTs: txn, waitsForTs: waitForTxn, key }))
-    return new DeadlockError(startTs, deadlock.lockKey, deadlock.lockTs, circle)
+    const waitChain = deadlock.waitChain.map(({ txn, waitForTxn, key }) => ({
+      startTs: txn,
+      waitsForTs: waitForTxn,
+      key,
+    }))
+    return new DeadlockError(startTs, deadlock.lockKey, deadlock.lockTs, waitChain)
   }
   if (retryable !== '') return new TransactionRolledBackError(startTs, retryable)
   if (lostLockText.test(abort)) return new TransactionRolledBackError(startTs, abort)
   const safePoint = /is below the GC safe point (\d+)/.exec(abort)?.[1]
   if (safePoint !== undefined) return new SnapshotTooOldError(startTs, BigInt(safePoint))
-  if (abort !== '') return apiVersionMismatch(abort) ?? new KeyRefusedError(abort)
+  if (abort !== '') return apiVersionMismatch(abort) ?? new KeyRejectedError(abort)
   const field = Object.entries(error).find(([, value]) => value !== undefined && value !== '')?.[0]
-  return new KeyRefusedError(`a key error of kind ${field ?? 'unknown'}`)
+  return new KeyRejectedError(`a key error of kind ${field ?? 'unknown'}`)
 }
 
 /** True if transaction `startTs` definitely had no effect and may succeed when retried with a newer start timestamp. */
-export function isWorthRestarting(
+export function isRetryableTxnError(
   error: unknown,
   startTs: Timestamp,
 ): error is WriteConflictError | TransactionRolledBackError | DeadlockError {
-  const isPassing =
+  const isRetryable =
     error instanceof WriteConflictError || error instanceof TransactionRolledBackError || error instanceof DeadlockError
-  return isPassing && error.startTs === startTs
+  return isRetryable && error.startTs === startTs
 }

@@ -2,7 +2,7 @@ import type { Timestamp } from '@stratakv/core'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import type { Bytes } from '../bytes.ts'
-import { refuseText } from '../raw-answers.ts'
+import { throwIfServerError } from '../raw-responses.ts'
 import { txnCommands } from './commands.ts'
 import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 
@@ -30,21 +30,23 @@ const kind = { name: 'txn_versions', isWrite: false }
 
 /** See `TikvClient.versions`. */
 export function readVersions(env: TxnEnv, key: Bytes, { signal }: TxnCallOptions): Promise<KeyVersions> {
-  const keyBytes = env.bytes.call.takeArgument('key', key)
+  const keyBytes = env.bytes.call.copyArgument('key', key)
   return env.call(kind, signal, async (scope) => {
     const request = kvrpcpb.MvccGetByKeyRequest.create({ key: keyBytes })
     const response = await env.regions.callKey(scope, txnCommands.mvccGetByKey, encodeBytes(keyBytes), request)
-    refuseText(kind, response)
+    throwIfServerError(kind, response)
     const { lock, writes, values } = response.info ?? kvrpcpb.MvccInfo.create()
     // Long values are stored separately from their write records.
     const longValues = new Map(values.map(({ startTs, value }) => [startTs, value]))
     return {
-      ...(lock && { lock: { kind: kindOf(lock.type), startTs: lock.startTs, primary: env.bytes.own(lock.primary) } }),
+      ...(lock && {
+        lock: { kind: kindOf(lock.type), startTs: lock.startTs, primary: env.bytes.toOwned(lock.primary) },
+      }),
       versions: writes.map(({ type, startTs, commitTs, shortValue }) => {
         const version = { kind: kindOf(type), startTs, commitTs }
         if (version.kind !== 'put') return version
         const value = shortValue.length > 0 ? shortValue : (longValues.get(startTs) ?? shortValue)
-        return { ...version, value: env.bytes.own(value) }
+        return { ...version, value: env.bytes.toOwned(value) }
       }),
     }
   })

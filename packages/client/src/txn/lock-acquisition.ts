@@ -3,11 +3,11 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'
 import { txnCommands } from './commands.ts'
-import { cutBatches, managedLockTtlMs } from './commit-plan.ts'
+import { managedLockTtlMs, splitBatches } from './commit-plan.ts'
 import type { CommittingTxn } from './committing-txn.ts'
 import { KeyLockedError } from './errors.ts'
 import { freshTimestamp } from './fresh-timestamp.ts'
-import { failureOf } from './key-error.ts'
+import { extractKeyError } from './key-error.ts'
 import { type FoundValues, type Mutation, mustNotExist } from './mem-buffer.ts'
 import { inParallel } from './parallel.ts'
 import type { TxnEnv } from './txn-env.ts'
@@ -73,7 +73,7 @@ export class LockAcquisition {
    * Locks all keys. The mutations need no values. Inserted keys must not exist.
    *
    * @throws KeyLockedError if the wait times out; DeadlockError, WriteConflictError, KeyExistsError,
-   * TransactionRolledBackError, KeyRefusedError, and the errors of requests
+   * TransactionRolledBackError, KeyRejectedError, and the errors of requests
    */
   async run(scope: CallScope, keys: readonly Mutation[]): Promise<void> {
     const batches = await this.#batches(scope, keys)
@@ -97,7 +97,7 @@ export class LockAcquisition {
     return groups.flatMap(({ region, indexes }) =>
       [true, false]
         .flatMap((written) =>
-          cutBatches(
+          splitBatches(
             keys,
             indexes.filter((index) => isWritten(keys[index]!) === written),
           ),
@@ -115,7 +115,7 @@ export class LockAcquisition {
         if (response === 'moved') return await this.run(scope, keys)
         const [error] = response.errors
         if (error === undefined) return this.#locked(keys, response)
-        await this.#clear(scope, keys, error, sentAt)
+        await this.#handleKeyError(scope, keys, error, sentAt)
       }
     } catch (error) {
       this.#hasFailed = true
@@ -129,7 +129,12 @@ export class LockAcquisition {
   }
 
   /** Handles a key error so that the request can be retried. @throws if the error is not retryable */
-  async #clear(scope: CallScope, keys: readonly Mutation[], error: kvrpcpb.KeyError, sentAt: Instant): Promise<void> {
+  async #handleKeyError(
+    scope: CallScope,
+    keys: readonly Mutation[],
+    error: kvrpcpb.KeyError,
+    sentAt: Instant,
+  ): Promise<void> {
     const { clock, locks } = this.#env
     const { deadline } = this.#options
     if (error.conflict !== undefined && !isWritten(keys[0]!)) {
@@ -138,8 +143,8 @@ export class LockAcquisition {
       if (now > this.#forUpdateTs) this.#forUpdateTs = now
       return
     }
-    if (error.locked === undefined) throw failureOf(error, this.#txn.startTs)
-    const blocking = await locks.clearForWriter(scope, [error.locked])
+    if (error.locked === undefined) throw extractKeyError(error, this.#txn.startTs)
+    const blocking = await locks.resolveForWrite(scope, [error.locked])
     if (blocking === undefined) return
     const failure = new KeyLockedError(blocking.key, blocking.lockVersion)
     if (clock.now() >= deadline) throw failure

@@ -6,7 +6,7 @@ import { managedLockTtlMs, maxTransactionAgeMs, minLockTtlMs } from './commit-pl
 import type { CommittingTxn } from './committing-txn.ts'
 import type { TxnEnv } from './txn-env.ts'
 
-const beatMs = managedLockTtlMs / 2
+const heartbeatIntervalMs = managedLockTtlMs / 2
 
 /**
  * Extends the TTL of the primary lock while the client is alive, because other clients roll back a transaction whose
@@ -21,7 +21,7 @@ export class LockHeartbeat {
    * Created lazily by the first heartbeat, which most transactions never need. Aborting it costs more than the rest of
    * a small transaction.
    */
-  #beats: AbortController | undefined
+  #abortController: AbortController | undefined
   #timer: Timer | undefined
 
   /** `lockTtlMs` is the lock's initial TTL. The first heartbeat is sent well before it expires. */
@@ -34,7 +34,7 @@ export class LockHeartbeat {
 
   stop(): void {
     this.#timer?.cancel()
-    this.#beats?.abort()
+    this.#abortController?.abort()
   }
 
   #arm(delayMs: number): void {
@@ -45,7 +45,7 @@ export class LockHeartbeat {
     const ageMs = now - this.#txn.beganAt
     if (ageMs > maxTransactionAgeMs) return
     // Schedule the next heartbeat first, so that a hanging one does not stop the rest.
-    this.#arm(beatMs)
+    this.#arm(heartbeatIntervalMs)
     void this.#send(Math.ceil(ageMs) + managedLockTtlMs).catch(() => {})
   }
 
@@ -55,8 +55,8 @@ export class LockHeartbeat {
       startVersion: this.#txn.startTs,
       adviseLockTtl,
     })
-    this.#beats ??= new AbortController()
-    const scope = this.#env.openScope(this.#beats.signal)
+    this.#abortController ??= new AbortController()
+    const scope = this.#env.openScope(this.#abortController.signal)
     await this.#env.regions.callKey(scope, txnCommands.txnHeartBeat, encodeBytes(this.#primary), request)
   }
 }

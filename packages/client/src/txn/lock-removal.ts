@@ -4,12 +4,12 @@ import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'
 import type { RegionRequests } from '../region-requests.ts'
 import { txnCommands } from './commands.ts'
-import { failureOf } from './key-error.ts'
+import { extractKeyError } from './key-error.ts'
 import { inParallel } from './parallel.ts'
-import type { Ending } from './txn-fate.ts'
+import type { FinalTxnStatus } from './txn-status.ts'
 
 /** If a transaction has this many keys in a region, one request removes all its locks there (client-go's bigTxnThreshold). */
-export const minWholeRegionKeyCount = 16n
+const minWholeRegionKeyCount = 16n
 const maxRequestsInFlight = 16
 
 /** Resolves the locks of finished transactions, by committing or rolling back their keys. Idempotent. */
@@ -20,38 +20,43 @@ export class LockRemoval {
     this.#regions = regions
   }
 
-  async remove(scope: CallScope, ended: ReadonlyMap<kvrpcpb.LockInfo, Ending>): Promise<void> {
-    const byStart = new Map<Timestamp, { ending: Ending; locks: kvrpcpb.LockInfo[] }>()
-    for (const [lock, ending] of ended) {
+  async remove(scope: CallScope, ended: ReadonlyMap<kvrpcpb.LockInfo, FinalTxnStatus>): Promise<void> {
+    const byStart = new Map<Timestamp, { status: FinalTxnStatus; locks: kvrpcpb.LockInfo[] }>()
+    for (const [lock, status] of ended) {
       const found = byStart.get(lock.lockVersion)
-      if (found === undefined) byStart.set(lock.lockVersion, { ending, locks: [lock] })
+      if (found === undefined) byStart.set(lock.lockVersion, { status, locks: [lock] })
       else found.locks.push(lock)
     }
-    await inParallel([...byStart], maxRequestsInFlight, ([startTs, { ending, locks }]) => {
+    await inParallel([...byStart], maxRequestsInFlight, ([startTs, { status, locks }]) => {
       // `txnSize` is the number of the transaction's keys in one region. The locks of a large transaction are removed
       // together, because readers would otherwise encounter them one by one.
       const isLarge = locks.some(({ txnSize }) => txnSize >= minWholeRegionKeyCount)
       const keys = locks.map(({ key }) => key)
       return isLarge
-        ? this.#resolveRegions(scope.fork(), startTs, keys, ending)
-        : this.resolveKeys(scope.fork(), startTs, keys, ending)
+        ? this.#resolveRegions(scope.fork(), startTs, keys, status)
+        : this.resolveKeys(scope.fork(), startTs, keys, status)
     })
   }
 
   /** Removes the locks of these keys and no others. */
-  async resolveKeys(scope: CallScope, startTs: Timestamp, keys: readonly Uint8Array[], ending: Ending): Promise<void> {
+  async resolveKeys(
+    scope: CallScope,
+    startTs: Timestamp,
+    keys: readonly Uint8Array[],
+    status: FinalTxnStatus,
+  ): Promise<void> {
     const groups = await this.#regions.groupByRegion(scope, keys.map(encodeBytes))
     await inParallel(groups, maxRequestsInFlight, async ({ region, indexes }) => {
       const part = scope.fork()
-      const own = indexes.map((index) => keys[index]!)
+      const regionKeys = indexes.map((index) => keys[index]!)
       const request = kvrpcpb.ResolveLockRequest.create({
         startVersion: startTs,
-        commitVersion: commitVersionOf(ending),
-        keys: own,
+        commitVersion: commitVersionOf(status),
+        keys: regionKeys,
       })
       const response = await this.#regions.callRegion(part, txnCommands.resolveLock, region, request)
-      if (response === 'moved') return this.resolveKeys(part, startTs, own, ending)
-      if (response.error !== undefined) throw failureOf(response.error, startTs)
+      if (response === 'moved') return this.resolveKeys(part, startTs, regionKeys, status)
+      if (response.error !== undefined) throw extractKeyError(response.error, startTs)
     })
   }
 
@@ -60,21 +65,21 @@ export class LockRemoval {
     scope: CallScope,
     startTs: Timestamp,
     keys: readonly Uint8Array[],
-    ending: Ending,
+    status: FinalTxnStatus,
   ): Promise<void> {
     const groups = await this.#regions.groupByRegion(scope, keys.map(encodeBytes))
     await inParallel(groups, maxRequestsInFlight, async ({ region, indexes }) => {
       const part = scope.fork()
       const request = kvrpcpb.ResolveLockRequest.create({
         startVersion: startTs,
-        commitVersion: commitVersionOf(ending),
+        commitVersion: commitVersionOf(status),
       })
       const response = await this.#regions.callRegion(part, txnCommands.resolveLock, region, request)
       if (response === 'moved') {
-        const own = indexes.map((index) => keys[index]!)
-        return this.#resolveRegions(part, startTs, own, ending)
+        const regionKeys = indexes.map((index) => keys[index]!)
+        return this.#resolveRegions(part, startTs, regionKeys, status)
       }
-      if (response.error !== undefined) throw failureOf(response.error, startTs)
+      if (response.error !== undefined) throw extractKeyError(response.error, startTs)
     })
   }
 
@@ -93,10 +98,10 @@ export class LockRemoval {
         keys: [lock.key],
       }),
     )
-    if (response.errors.length > 0) throw failureOf(response.errors[0]!, lock.lockVersion)
+    if (response.errors.length > 0) throw extractKeyError(response.errors[0]!, lock.lockVersion)
   }
 }
 
-function commitVersionOf(ending: Ending): Timestamp {
-  return ending.type === 'committed' ? ending.commitTs : 0n
+function commitVersionOf(status: FinalTxnStatus): Timestamp {
+  return status.type === 'committed' ? status.commitTs : 0n
 }

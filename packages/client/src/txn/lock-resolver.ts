@@ -12,11 +12,11 @@ import type { CallScope } from '../call-scope.ts'
 import type { RegionRequests } from '../region-requests.ts'
 import { txnCommands } from './commands.ts'
 import { freshTimestamp } from './fresh-timestamp.ts'
-import { failureOf } from './key-error.ts'
+import { extractKeyError } from './key-error.ts'
 import { LockRemoval } from './lock-removal.ts'
 import { inParallel } from './parallel.ts'
-import { type AsyncVerdict, SecondaryLocks } from './secondary-locks.ts'
-import { type Ending, readPrimaryWord, type TxnFate, ttlLeftMs } from './txn-fate.ts'
+import { type AsyncCommitStatus, SecondaryLocks } from './secondary-locks.ts'
+import { type FinalTxnStatus, parsePrimaryStatus, type TxnStatus, ttlLeftMs } from './txn-status.ts'
 
 export interface LockResolverDeps {
   readonly regions: RegionRequests
@@ -29,11 +29,11 @@ export interface LockResolverOptions {
    * Number of finished transactions whose status is cached. The oldest are evicted first, and looked up again when one
    * of their locks is encountered. Default: 2048.
    */
-  readonly maxEndingCount: number
+  readonly resolvedCacheSize: number
 }
 
 /** The limit is client-go's ResolvedCacheSize. */
-export const defaultLockResolverOptions: LockResolverOptions = { maxEndingCount: 2048 }
+export const defaultLockResolverOptions: LockResolverOptions = { resolvedCacheSize: 2048 }
 
 /** Maximum number of concurrent requests per lookup. */
 const maxRequestsInFlight = 16
@@ -41,11 +41,11 @@ const maxRequestsInFlight = 16
 /** How a reader may proceed past the locks it encountered. */
 export interface ReaderOutcome {
   /** Start timestamps of transactions whose writes the reader must not see. */
-  readonly passable: readonly Timestamp[]
+  readonly ignorable: readonly Timestamp[]
   /** Start timestamps of transactions whose writes the reader must see, although the keys are still locked. */
-  readonly readable: readonly Timestamp[]
+  readonly accessible: readonly Timestamp[]
   /** Locks of finished transactions, which should be resolved. */
-  readonly removable: ReadonlyMap<kvrpcpb.LockInfo, Ending>
+  readonly removable: ReadonlyMap<kvrpcpb.LockInfo, FinalTxnStatus>
   /** A lock that the reader has to wait for, if there is one. */
   readonly blocking: kvrpcpb.LockInfo | undefined
 }
@@ -57,7 +57,7 @@ export interface ReaderOutcome {
 export class LockResolver {
   readonly #deps: LockResolverDeps
   readonly #options: LockResolverOptions
-  readonly #endings = new Map<Timestamp, Ending>()
+  readonly #resolvedCache = new Map<Timestamp, FinalTxnStatus>()
   readonly #removal: LockRemoval
   readonly #actions: Counter
 
@@ -76,55 +76,59 @@ export class LockResolver {
    * Determines how a read at `readTs` may proceed past `locks`. It removes none of them, because the reader can bypass
    * them immediately.
    */
-  async lookForReader(scope: CallScope, readTs: Timestamp, locks: readonly kvrpcpb.LockInfo[]): Promise<ReaderOutcome> {
-    const passable: Timestamp[] = []
-    const readable: Timestamp[] = []
-    const removable = new Map<kvrpcpb.LockInfo, Ending>()
+  async resolveForRead(
+    scope: CallScope,
+    readTs: Timestamp,
+    locks: readonly kvrpcpb.LockInfo[],
+  ): Promise<ReaderOutcome> {
+    const ignorable: Timestamp[] = []
+    const accessible: Timestamp[] = []
+    const removable = new Map<kvrpcpb.LockInfo, FinalTxnStatus>()
     let blocking: kvrpcpb.LockInfo | undefined
-    for (const ofOne of byTransaction(locks)) {
-      const lock = ofOne[0]!
-      const fate = await this.fate(scope, lock, readTs)
-      if (fate.type === 'committed' || fate.type === 'rolled-back') {
-        const isVisible = fate.type === 'committed' && fate.commitTs <= readTs
-        if (isVisible) readable.push(lock.lockVersion)
-        else passable.push(lock.lockVersion)
-        for (const ended of ofOne) removable.set(ended, fate)
-      } else if (fate.type === 'alive' && fate.isBeyondReader) passable.push(lock.lockVersion)
+    for (const txnLocks of byTransaction(locks)) {
+      const lock = txnLocks[0]!
+      const status = await this.status(scope, lock, readTs)
+      if (status.type === 'committed' || status.type === 'rolled-back') {
+        const isVisible = status.type === 'committed' && status.commitTs <= readTs
+        if (isVisible) accessible.push(lock.lockVersion)
+        else ignorable.push(lock.lockVersion)
+        for (const ended of txnLocks) removable.set(ended, status)
+      } else if (status.type === 'alive' && status.isMinCommitTsPushed) ignorable.push(lock.lockVersion)
       else blocking = lock
     }
-    return { passable, readable, removable, blocking }
+    return { ignorable, accessible, removable, blocking }
   }
 
   /**
    * Resolves the locks that block a writer, where possible. Returns a lock that the writer must wait for, or
    * `undefined`.
    */
-  async clearForWriter(scope: CallScope, locks: readonly kvrpcpb.LockInfo[]): Promise<kvrpcpb.LockInfo | undefined> {
-    const { removed, alive } = await this.clear(scope, locks)
+  async resolveForWrite(scope: CallScope, locks: readonly kvrpcpb.LockInfo[]): Promise<kvrpcpb.LockInfo | undefined> {
+    const { removed, alive } = await this.resolve(scope, locks)
     this.#actions.add(removed, 'removed')
     return alive[0]
   }
 
   /** Resolves the locks of transactions that have finished or whose TTL has expired. */
-  async clear(
+  async resolve(
     scope: CallScope,
     locks: readonly kvrpcpb.LockInfo[],
   ): Promise<{ readonly removed: number; readonly alive: readonly kvrpcpb.LockInfo[] }> {
     const alive: kvrpcpb.LockInfo[] = []
-    const ended = new Map<kvrpcpb.LockInfo, Ending>()
-    for (const ofOne of byTransaction(locks)) {
-      let shared: TxnFate | undefined
-      for (const lock of ofOne) {
+    const ended = new Map<kvrpcpb.LockInfo, FinalTxnStatus>()
+    for (const txnLocks of byTransaction(locks)) {
+      let shared: TxnStatus | undefined
+      for (const lock of txnLocks) {
         const isPessimistic = lock.lockType === kvrpcpb.Op.PessimisticLock
         // All prewrite locks of a transaction share its status. A pessimistic lock may be stale while the transaction
         // is still running.
-        const fate: TxnFate = (isPessimistic ? undefined : shared) ?? (await this.fate(scope, lock, 0n))
-        if (!isPessimistic) shared = fate
-        if (fate.type === 'alive') alive.push(lock)
+        const status: TxnStatus = (isPessimistic ? undefined : shared) ?? (await this.status(scope, lock, 0n))
+        if (!isPessimistic) shared = status
+        if (status.type === 'alive') alive.push(lock)
         else if (isPessimistic) await this.#removal.dropPessimistic(scope, lock)
         else {
-          assert(fate.type !== 'stale-lock', 'only a pessimistic lock can be stale')
-          ended.set(lock, fate)
+          assert(status.type !== 'stale-lock', 'only a pessimistic lock can be stale')
+          ended.set(lock, status)
         }
       }
     }
@@ -133,7 +137,7 @@ export class LockResolver {
   }
 
   /** Commits or rolls back the locked keys, depending on the status of their transactions. */
-  remove(scope: CallScope, ended: ReadonlyMap<kvrpcpb.LockInfo, Ending>): Promise<void> {
+  remove(scope: CallScope, ended: ReadonlyMap<kvrpcpb.LockInfo, FinalTxnStatus>): Promise<void> {
     return this.#removal.remove(scope, ended)
   }
 
@@ -141,8 +145,8 @@ export class LockResolver {
    * Checks the status of the lock's transaction at its primary key. A reader passes its timestamp as `callerStartTs`,
    * which pushes the transaction's min_commit_ts past it. A writer passes 0.
    */
-  async fate(scope: CallScope, lock: kvrpcpb.LockInfo, callerStartTs: Timestamp): Promise<TxnFate> {
-    const known = this.#endings.get(lock.lockVersion)
+  async status(scope: CallScope, lock: kvrpcpb.LockInfo, callerStartTs: Timestamp): Promise<TxnStatus> {
+    const known = this.#resolvedCache.get(lock.lockVersion)
     if (known !== undefined) return known
     this.#actions.add(1, 'query_txn_status')
     const resolvingPessimisticLock = lock.lockType === kvrpcpb.Op.PessimisticLock
@@ -173,35 +177,35 @@ export class LockResolver {
       if (response.error?.txnNotFound !== undefined) {
         // Keys are prewritten in any order, so the primary lock may still arrive until this lock expires.
         const leftMs = ttlLeftMs(lock.lockVersion, lock.lockTtl, currentTs)
-        if (leftMs >= 0) return { type: 'alive', ttlLeftMs: leftMs, isBeyondReader: false }
+        if (leftMs >= 0) return { type: 'alive', ttlLeftMs: leftMs, isMinCommitTsPushed: false }
         rollbackIfNotExist = true
         continue
       }
-      if (response.error !== undefined) throw failureOf(response.error, lock.lockVersion)
-      const word = readPrimaryWord(response, lock.lockVersion, currentTs, { forceSyncCommit })
-      if (word.type !== 'async-commit') return this.#keep(lock.lockVersion, word)
-      const verdict = await this.#askSecondaries(scope, word.primaryLock)
-      if (verdict.type !== 'not-async') {
-        await this.#finishAsyncCommit(scope, word.primaryLock, verdict)
-        return this.#keep(lock.lockVersion, verdict)
+      if (response.error !== undefined) throw extractKeyError(response.error, lock.lockVersion)
+      const primaryStatus = parsePrimaryStatus(response, lock.lockVersion, currentTs, { forceSyncCommit })
+      if (primaryStatus.type !== 'async-commit') return this.#cache(lock.lockVersion, primaryStatus)
+      const outcome = await this.#checkSecondaries(scope, primaryStatus.primaryLock)
+      if (outcome.type !== 'not-async') {
+        await this.#finishAsyncCommit(scope, primaryStatus.primaryLock, outcome)
+        return this.#cache(lock.lockVersion, outcome)
       }
       forceSyncCommit = true
     }
   }
 
   /** Caches a final status that another part of this client has determined. */
-  learn(startTs: Timestamp, ending: Ending): void {
-    this.#keep(startTs, ending)
+  cacheStatus(startTs: Timestamp, status: FinalTxnStatus): void {
+    this.#cache(startTs, status)
   }
 
-  async #askSecondaries(scope: CallScope, primaryLock: kvrpcpb.LockInfo): Promise<AsyncVerdict> {
+  async #checkSecondaries(scope: CallScope, primaryLock: kvrpcpb.LockInfo): Promise<AsyncCommitStatus> {
     this.#actions.add(1, 'query_secondaries')
     const found = new SecondaryLocks(primaryLock)
-    await this.#askKeys(scope, primaryLock, primaryLock.secondaries, found)
-    return found.verdict()
+    await this.#checkSecondaryKeys(scope, primaryLock, primaryLock.secondaries, found)
+    return found.outcome()
   }
 
-  async #askKeys(
+  async #checkSecondaryKeys(
     scope: CallScope,
     primaryLock: kvrpcpb.LockInfo,
     keys: readonly Uint8Array[],
@@ -211,43 +215,43 @@ export class LockResolver {
     const { regions } = this.#deps
     const groups = await regions.groupByRegion(scope, keys.map(encodeBytes))
     await inParallel(groups, maxRequestsInFlight, async ({ region, indexes }) => {
-      const asked = indexes.map((index) => keys[index]!)
+      const regionKeys = indexes.map((index) => keys[index]!)
       const part = scope.fork()
       const response = await regions.callRegion(
         part,
         txnCommands.checkSecondaryLocks,
         region,
-        kvrpcpb.CheckSecondaryLocksRequest.create({ keys: asked, startVersion: primaryLock.lockVersion }),
+        kvrpcpb.CheckSecondaryLocksRequest.create({ keys: regionKeys, startVersion: primaryLock.lockVersion }),
       )
-      if (response === 'moved') return this.#askKeys(part, primaryLock, asked, found)
-      if (response.error !== undefined) throw failureOf(response.error, primaryLock.lockVersion)
-      found.add(asked.length, response)
+      if (response === 'moved') return this.#checkSecondaryKeys(part, primaryLock, regionKeys, found)
+      if (response.error !== undefined) throw extractKeyError(response.error, primaryLock.lockVersion)
+      found.add(regionKeys.length, response)
     })
   }
 
   /** Resolves the locks of all keys together. Otherwise each would need its own lookup when it is encountered. */
-  #finishAsyncCommit(scope: CallScope, primaryLock: kvrpcpb.LockInfo, ending: Ending): Promise<void> {
+  #finishAsyncCommit(scope: CallScope, primaryLock: kvrpcpb.LockInfo, status: FinalTxnStatus): Promise<void> {
     const keys = [primaryLock.primaryLock, ...primaryLock.secondaries]
-    return this.#removal.resolveKeys(scope, primaryLock.lockVersion, keys, ending)
+    return this.#removal.resolveKeys(scope, primaryLock.lockVersion, keys, status)
   }
 
-  #keep<F extends TxnFate>(startTs: Timestamp, fate: F): F {
-    if (fate.type !== 'committed' && fate.type !== 'rolled-back') return fate
-    if (this.#endings.size >= this.#options.maxEndingCount && !this.#endings.has(startTs)) {
-      const [oldest] = this.#endings.keys()
-      this.#endings.delete(oldest!)
+  #cache<F extends TxnStatus>(startTs: Timestamp, status: F): F {
+    if (status.type !== 'committed' && status.type !== 'rolled-back') return status
+    if (this.#resolvedCache.size >= this.#options.resolvedCacheSize && !this.#resolvedCache.has(startTs)) {
+      const [oldest] = this.#resolvedCache.keys()
+      this.#resolvedCache.delete(oldest!)
     }
-    this.#endings.set(startTs, fate)
-    return fate
+    this.#resolvedCache.set(startTs, status)
+    return status
   }
 }
 
 function byTransaction(locks: readonly kvrpcpb.LockInfo[]): Iterable<readonly kvrpcpb.LockInfo[]> {
   const found = new Map<Timestamp, kvrpcpb.LockInfo[]>()
   for (const lock of locks) {
-    const ofOne = found.get(lock.lockVersion)
-    if (ofOne === undefined) found.set(lock.lockVersion, [lock])
-    else ofOne.push(lock)
+    const txnLocks = found.get(lock.lockVersion)
+    if (txnLocks === undefined) found.set(lock.lockVersion, [lock])
+    else txnLocks.push(lock)
   }
   return found.values()
 }

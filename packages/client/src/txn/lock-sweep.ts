@@ -1,22 +1,22 @@
-import { compareBytes, type Timestamp } from '@stratakv/core'
+import { compareBytes, type KeyRange, type Timestamp } from '@stratakv/core'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
-import { type ByteRange, keyAfter } from '../bytes.ts'
+import { keyAfter } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
 import { txnCommands } from './commands.ts'
-import { failureOf } from './key-error.ts'
+import { extractKeyError } from './key-error.ts'
 import { boundaryRange, keysWithin } from './region-boundary.ts'
 import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 
-export interface LockSweepOptions extends TxnCallOptions {
-  /** Number of locks fetched per request. Default: {@link defaultLockPageCount}. */
+export interface ResolveLocksOptions extends TxnCallOptions {
+  /** Number of locks fetched per request. Default: {@link defaultLockPageSize}. */
   readonly pageSize?: number | undefined
 }
 
 /** The page size of client-go's GC. */
-export const defaultLockPageCount = 1024
+export const defaultLockPageSize = 1024
 
-export interface LockSweepReport {
+export interface ResolveLocksResult {
   readonly removedCount: number
   /** Locks of transactions that are kept alive by their clients. */
   readonly aliveCount: number
@@ -36,18 +36,18 @@ const sweepKind = { name: 'txn_resolve_locks', isWrite: false }
 export class LockSweep {
   readonly #env: TxnEnv
   readonly #maxTs: Timestamp
-  readonly #options: LockSweepOptions
+  readonly #options: ResolveLocksOptions
   #removedCount = 0
   #aliveCount = 0
   #oldestAliveStartTs: Timestamp | undefined
 
-  constructor(env: TxnEnv, maxTs: Timestamp, options: LockSweepOptions) {
+  constructor(env: TxnEnv, maxTs: Timestamp, options: ResolveLocksOptions) {
     this.#env = env
     this.#maxTs = maxTs
     this.#options = options
   }
 
-  async run(range: ByteRange): Promise<LockSweepReport> {
+  async run(range: KeyRange): Promise<ResolveLocksResult> {
     const { start, end } = boundaryRange(range)
     let from: Uint8Array | undefined = start
     while (from !== undefined && (end.length === 0 || compareBytes(from, end) < 0)) {
@@ -64,23 +64,23 @@ export class LockSweep {
 
   /** Handles one page. Resolves to the key at which the next page begins; `undefined` at the end. All keys here are encoded. */
   async #page(scope: CallScope, from: Uint8Array, end: Uint8Array): Promise<Uint8Array | undefined> {
-    const limit = this.#options.pageSize ?? defaultLockPageCount
+    const limit = this.#options.pageSize ?? defaultLockPageSize
     const { regions, locks } = this.#env
-    const region = await regions.locateOnwards(scope, from, end)
-    const behindRegion = region.endKey.length === 0 ? undefined : region.endKey
+    const region = await regions.locateWithPrefetch(scope, from, end)
+    const nextRegionStart = region.endKey.length === 0 ? undefined : region.endKey
     const range = keysWithin(region, { start: from, end })
-    if (range === undefined) return behindRegion
+    if (range === undefined) return nextRegionStart
     const { start: startKey, end: endKey } = range
     const request = kvrpcpb.ScanLockRequest.create({ maxVersion: this.#maxTs, startKey, endKey, limit })
     const response = await regions.callRegion(scope, txnCommands.scanLock, region, request)
     if (response === 'moved') return from
     if (response.error !== undefined) {
       // The lock is still in memory. It will be persisted shortly, and then appear in the scan.
-      if (response.error.locked === undefined) throw failureOf(response.error, this.#maxTs)
-      await scope.backoff('txn-lock-fast', failureOf(response.error, this.#maxTs))
+      if (response.error.locked === undefined) throw extractKeyError(response.error, this.#maxTs)
+      await scope.backoff('txn-lock-fast', extractKeyError(response.error, this.#maxTs))
       return from
     }
-    const { removed, alive } = await locks.clear(scope, response.locks)
+    const { removed, alive } = await locks.resolve(scope, response.locks)
     this.#removedCount += removed
     this.#aliveCount += alive.length
     for (const { lockVersion } of alive) {
@@ -89,6 +89,6 @@ export class LockSweep {
       }
     }
     if (response.locks.length >= limit) return encodeBytes(keyAfter(response.locks.at(-1)!.key))
-    return behindRegion
+    return nextRegionStart
   }
 }

@@ -9,7 +9,7 @@ export interface Mutation {
   /** Value of a put or an insert; empty for the other kinds. */
   readonly value: Uint8Array
   /** For `lock` only: the value that a pessimistic transaction found when it locked the key. Its reads return this. */
-  readonly found?: BufferedRead
+  readonly addLocked?: BufferedRead
 }
 
 /** The result of a read from the buffer: a value, or a marker that the key does not exist. */
@@ -25,7 +25,7 @@ export type FoundValues = ReadonlyMap<Uint8Array, Uint8Array | undefined>
 
 export interface MemBufferLimits {
   /** Maximum number of keys that the transaction may write, lock or check. Default: 300,000. */
-  readonly maxEntryCount: number
+  readonly maxEntries: number
   /** Maximum size of one key and its value. Default: 6 MiB. */
   readonly maxEntryBytes: number
   /** Maximum total size of all keys and values. Default: 100 MiB. */
@@ -34,7 +34,7 @@ export interface MemBufferLimits {
 
 /** client-go's limits. An entry is limited to 6 MiB because stores reject Raft entries over 8 MiB. */
 export const defaultMemBufferLimits: MemBufferLimits = {
-  maxEntryCount: 300_000,
+  maxEntries: 300_000,
   maxEntryBytes: 6 * 1024 * 1024,
   maxTransactionBytes: 100 * 1024 * 1024,
 }
@@ -134,14 +134,14 @@ export class MemBuffer {
    *
    * @throws KeyExistsError when this transaction has inserted a key that exists; TransactionTooLargeError
    */
-  found(values: FoundValues): void {
+  addLocked(values: FoundValues): void {
     const added: Mutation[] = []
     let bytes = this.#bytes
     for (const [key, value] of values) {
       const before = this.#entries.get(keyName(key))
       if (value !== undefined && before !== undefined && mustNotExist(before)) throw new KeyExistsError(key)
       if (before !== undefined) continue
-      const entry: Mutation = { kind: 'lock', key, value: noValue, found: value ?? 'deleted' }
+      const entry: Mutation = { kind: 'lock', key, value: noValue, addLocked: value ?? 'deleted' }
       added.push(entry)
       bytes += bytesOf(entry)
     }
@@ -162,13 +162,13 @@ export class MemBuffer {
     const names = this.#names()
     const from = firstAtOrAfter(names, keyName(start))
     const to = end.length === 0 ? names.length : firstAtOrAfter(names, keyName(end))
-    const found: BufferedKey[] = []
+    const addLocked: BufferedKey[] = []
     for (let index = from; index < to; index++) {
       const entry = this.#entries.get(names[index]!)!
       const read = readOf(entry)
-      if (read !== undefined) found.push({ key: entry.key, read })
+      if (read !== undefined) addLocked.push({ key: entry.key, read })
     }
-    return found
+    return addLocked
   }
 
   #names(): readonly string[] {
@@ -191,11 +191,11 @@ export class MemBuffer {
   }
 
   #checkLimits(entryCount: number, bytes: number): void {
-    const { maxEntryCount, maxTransactionBytes } = this.#limits
+    const { maxEntries, maxTransactionBytes } = this.#limits
     if (bytes > maxTransactionBytes) {
       throw new TransactionTooLargeError('maxTransactionBytes', bytes, maxTransactionBytes)
     }
-    if (entryCount > maxEntryCount) throw new TransactionTooLargeError('maxEntryCount', entryCount, maxEntryCount)
+    if (entryCount > maxEntries) throw new TransactionTooLargeError('maxEntries', entryCount, maxEntries)
   }
 }
 
@@ -204,12 +204,12 @@ export function mustNotExist({ kind }: Mutation): boolean {
   return kind === 'insert' || kind === 'check-not-exists'
 }
 
-function bytesOf({ key, value, found }: Mutation): number {
-  return key.length + value.length + (found instanceof Uint8Array ? found.length : 0)
+function bytesOf({ key, value, addLocked }: Mutation): number {
+  return key.length + value.length + (addLocked instanceof Uint8Array ? addLocked.length : 0)
 }
 
 /** Returns what a read sees of a mutation, or `undefined` if it sees the stored value. */
-function readOf({ kind, value, found }: Mutation): BufferedRead | undefined {
+function readOf({ kind, value, addLocked }: Mutation): BufferedRead | undefined {
   switch (kind) {
     case 'put':
     case 'insert':
@@ -218,7 +218,7 @@ function readOf({ kind, value, found }: Mutation): BufferedRead | undefined {
     case 'check-not-exists':
       return 'deleted'
     case 'lock':
-      return found
+      return addLocked
   }
 }
 

@@ -11,7 +11,7 @@ export async function inParallel<T>(
   if (items.length === 1) return work(items[0]!)
   const failures: unknown[] = []
   let next = 0
-  const lane = async () => {
+  const worker = async () => {
     while (next < items.length && failures.length === 0) {
       const item = items[next++]!
       try {
@@ -21,6 +21,6 @@ export async function inParallel<T>(
       }
     }
   }
-  await Promise.all(Array.from({ length: Math.min(maxInFlight, items.length) }, lane))
+  await Promise.all(Array.from({ length: Math.min(maxInFlight, items.length) }, worker))
   if (failures.length > 0) throw failures[0]
 }

@@ -1,23 +1,23 @@
 import { checkArgument, checkNoSurplus, is, type Timestamp } from '@stratakv/core'
 import { type Bytes, validBytes } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
-import { BaseTransaction, defaultLockWaitMs, type TransactionOptions } from './base-transaction.ts'
+import { BaseTransaction, defaultLockWaitTimeoutMs, type TransactionOptions } from './base-transaction.ts'
 import { Committer } from './committer.ts'
 import type { CommittingTxn } from './committing-txn.ts'
 import { TransactionFinishedError } from './errors.ts'
 import { HeldLocks } from './held-locks.ts'
-import { isWorthRestarting } from './key-error.ts'
+import { isRetryableTxnError } from './key-error.ts'
 import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 
 export interface LockOptions extends TxnCallOptions {
   /**
    * How long to wait for other transactions' locks, in milliseconds; 0 means no wait. Default: the transaction's
-   * `lockWaitMs`.
+   * `lockWaitTimeoutMs`.
    */
-  readonly lockWaitMs?: number | undefined
+  readonly lockWaitTimeoutMs?: number | undefined
 }
 
-const validLockOptions = is.options<LockOptions>({ signal: is.abortSignal, lockWaitMs: is.number(0) })
+const validLockOptions = is.options<LockOptions>({ signal: is.abortSignal, lockWaitTimeoutMs: is.number(0) })
 
 /**
  * A pessimistic transaction, which locks keys before it changes them and waits while another transaction holds them.
@@ -29,7 +29,7 @@ const validLockOptions = is.options<LockOptions>({ signal: is.abortSignal, lockW
  */
 export class PessimisticTransaction extends BaseTransaction {
   readonly #locks: HeldLocks
-  readonly #lockWaitMs: number
+  readonly #lockWaitTimeoutMs: number
   /** Aborted by a rollback, to end calls that wait for a lock. */
   readonly #ended = new AbortController()
 
@@ -37,7 +37,7 @@ export class PessimisticTransaction extends BaseTransaction {
   constructor(env: TxnEnv, txn: CommittingTxn, options: TransactionOptions) {
     super(env, txn, options)
     this.#locks = new HeldLocks(env, txn, this.buffer)
-    this.#lockWaitMs = options.lockWaitMs ?? defaultLockWaitMs
+    this.#lockWaitTimeoutMs = options.lockWaitTimeoutMs ?? defaultLockWaitTimeoutMs
   }
 
   /** Locks one key and returns its latest value, or `undefined` if it does not exist. See `lock`. */
@@ -52,27 +52,27 @@ export class PessimisticTransaction extends BaseTransaction {
    * missing keys. Use these rather than values read earlier, which may be stale. Calls are serialized.
    *
    * @throws KeyLockedError if the wait times out, KeyExistsError if the transaction has inserted a key that exists,
-   * BackoffExhaustedError, CallAbortedError, KeyRefusedError, TransactionTooLargeError. The transaction stays active
+   * BackoffExhaustedError, CallAbortedError, KeyRejectedError, TransactionTooLargeError. The transaction stays active
    * after these.
    * @throws DeadlockError, TransactionRolledBackError, or WriteConflictError for a key that was written before it was
    * locked. The transaction is rolled back after these.
    */
   async lock(keys: readonly Bytes[], options?: LockOptions, ...surplus: []): Promise<(Uint8Array | undefined)[]> {
     this.checkActive()
-    const own = this.env.bytes.written.takeKeys(keys)
+    const keyBytes = this.env.bytes.written.copyKeys(keys)
     checkArgument('options', options, validLockOptions)
     checkNoSurplus(2, surplus)
-    const { lockWaitMs = this.#lockWaitMs, signal } = options ?? {}
+    const { lockWaitTimeoutMs = this.#lockWaitTimeoutMs, signal } = options ?? {}
     const ended = this.#ended.signal
     const eitherSignal = signal === undefined ? ended : AbortSignal.any([signal, ended])
     try {
-      await this.env.call(lockKind, eitherSignal, (scope) => this.#locks.lock(scope, own, lockWaitMs))
+      await this.env.call(lockKind, eitherSignal, (scope) => this.#locks.lock(scope, keyBytes, lockWaitTimeoutMs))
     } catch (error) {
       // The transaction can no longer commit, and others may be waiting for its locks.
-      if (this.state === 'active' && isWorthRestarting(error, this.startTs)) await this.abandon()
+      if (this.state === 'active' && isRetryableTxnError(error, this.startTs)) await this.abandon()
       throw error
     }
-    return own.map((key) => {
+    return keyBytes.map((key) => {
       const read = this.buffer.read(key)
       return read instanceof Uint8Array ? new Uint8Array(read) : undefined
     })
@@ -84,12 +84,12 @@ export class PessimisticTransaction extends BaseTransaction {
 
   protected async commitBuffer(scope: CallScope): Promise<Timestamp | undefined> {
     try {
-      await this.#locks.lockWritten(scope, this.#lockWaitMs)
+      await this.#locks.lockWritten(scope, this.#lockWaitTimeoutMs)
     } catch (error) {
       await this.#locks.release()
       throw error
     }
-    const { txn, mutations } = this.#locks.handOver() ?? { txn: this.txn, mutations: this.buffer.mutations() }
+    const { txn, mutations } = this.#locks.transferToCommit() ?? { txn: this.txn, mutations: this.buffer.mutations() }
     // A lock call that was still running may have failed, and nothing was written.
     if (mutations.length === 0) return undefined
     return new Committer(this.env, txn, mutations, this.options).commit(scope)

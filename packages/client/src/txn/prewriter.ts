@@ -2,24 +2,24 @@ import type { Region, Timestamp } from '@stratakv/core'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'
-import { AnswerWatch } from './answer-watch.ts'
 import { txnCommands } from './commands.ts'
-import { type CommitPlan, cutBatches, lockTtlMs } from './commit-plan.ts'
+import { type CommitPlan, lockTtlMs, splitBatches } from './commit-plan.ts'
 import type { CommittingTxn } from './committing-txn.ts'
 import {
   KeyLockedError,
-  KeyRefusedError,
+  KeyRejectedError,
   SnapshotTooOldError,
   UndeterminedCommitError,
   WriteConflictError,
 } from './errors.ts'
-import { failureOf } from './key-error.ts'
+import { extractKeyError } from './key-error.ts'
 import type { Mutation } from './mem-buffer.ts'
 import { inParallel } from './parallel.ts'
 import type { TxnEnv } from './txn-env.ts'
+import { UndeterminedTracker } from './undetermined-tracker.ts'
 
 /** The optimizations to attempt that avoid waiting for the second phase. */
-export interface CommitOffer {
+export interface FastCommitOptions {
   readonly asyncCommit: boolean
   readonly onePhase: boolean
   /** The commit timestamp must not be lower than this. */
@@ -60,22 +60,22 @@ export class Prewriter {
   #onePhaseCommitTs: Timestamp = 0n
   /** True if a 1PC request got no response and its region then moved. */
   #wasOnePhase = false
-  #wasDeclined = false
+  #didFallBack = false
   #lockedCount = 0
   /** Positions of mutations that may be locked: they were sent, but no response has confirmed the outcome. */
   readonly #uncertain = new Set<number>()
   #hasFailed = false
   #hasSent = false
 
-  constructor(env: TxnEnv, txn: CommittingTxn, plan: CommitPlan, offer: CommitOffer) {
+  constructor(env: TxnEnv, txn: CommittingTxn, plan: CommitPlan, fastCommit: FastCommitOptions) {
     this.#env = env
     this.#txn = txn
     this.#plan = plan
-    this.#asyncCommit = offer.asyncCommit
-    this.#onePhase = offer.onePhase
+    this.#asyncCommit = fastCommit.asyncCommit
+    this.#onePhase = fastCommit.onePhase
     const seenTs = txn.forUpdateTs ?? txn.startTs
     // Always above what the transaction has seen, and never 0: readers could not push such a lock.
-    this.#minCommitTs = offer.minCommitTs > seenTs ? offer.minCommitTs : seenTs + 1n
+    this.#minCommitTs = fastCommit.minCommitTs > seenTs ? fastCommit.minCommitTs : seenTs + 1n
   }
 
   /** False if no request has been sent yet. */
@@ -84,7 +84,7 @@ export class Prewriter {
   }
 
   /**
-   * @throws WriteConflictError, KeyExistsError, TransactionRolledBackError, KeyRefusedError, UndeterminedCommitError,
+   * @throws WriteConflictError, KeyExistsError, TransactionRolledBackError, KeyRejectedError, UndeterminedCommitError,
    * and the errors of requests. After any error except UndeterminedCommitError, the transaction can no longer commit.
    */
   async run(scope: CallScope): Promise<Prewritten> {
@@ -100,7 +100,7 @@ export class Prewriter {
       }
       throw error
     }
-    if (this.#wasDeclined) this.#env.offers.declined()
+    if (this.#didFallBack) this.#env.fastCommitGate.onFallback()
     if (this.#onePhaseCommitTs !== 0n) return { type: 'one-phase-committed', commitTs: this.#onePhaseCommitTs }
     if (this.#asyncCommit) return { type: 'async-committed', commitTs: this.#minCommitTs }
     return { type: 'locked', wasOnePhase: this.#wasOnePhase }
@@ -120,8 +120,12 @@ export class Prewriter {
       indexes.map((index) => encodeBytes(mutations[index]!.key)),
     )
     return groups.flatMap(({ region, indexes: positions }) => {
-      const own = positions.map((position) => indexes[position]!)
-      return cutBatches(mutations, own).map((batch) => ({ region, indexes: batch, regionKeyCount: own.length }))
+      const regionIndexes = positions.map((position) => indexes[position]!)
+      return splitBatches(mutations, regionIndexes).map((batch) => ({
+        region,
+        indexes: batch,
+        regionKeyCount: regionIndexes.length,
+      }))
     })
   }
 
@@ -133,37 +137,37 @@ export class Prewriter {
 
   async #sendBatch(scope: CallScope, batch: Batch): Promise<'moved' | 'done'> {
     const { regions } = this.#env
-    const watch = new AnswerWatch(scope)
+    const tracker = new UndeterminedTracker(scope)
     try {
       while (!this.#hasFailed) {
         const isOnePhase = this.#onePhase
         this.#hasSent = true
         const response = await regions.callRegion(scope, txnCommands.prewrite, batch.region, this.#request(batch))
         if (response === 'moved') {
-          if (watch.mayHaveRun) this.#doubt(batch)
-          if (watch.mayHaveRun && isOnePhase) this.#wasOnePhase = true
+          if (tracker.isUndetermined) this.#markUncertain(batch)
+          if (tracker.isUndetermined && isOnePhase) this.#wasOnePhase = true
           return 'moved'
         }
-        const failure = response.errors[0]?.abort ? failureOf(response.errors[0], this.#txn.startTs) : undefined
+        const failure = response.errors[0]?.abort ? extractKeyError(response.errors[0], this.#txn.startTs) : undefined
         // The store rejected the request without reading its keys, which says nothing about an earlier attempt.
-        if (failure instanceof KeyRefusedError || failure instanceof SnapshotTooOldError) throw failure
-        watch.answered()
+        if (failure instanceof KeyRejectedError || failure instanceof SnapshotTooOldError) throw failure
+        tracker.onResponse()
         for (const index of batch.indexes) this.#uncertain.delete(index)
         if (response.errors.length === 0) {
           this.#locked(batch, response)
           return 'done'
         }
-        await this.#clear(scope, response.errors)
+        await this.#resolveKeyErrors(scope, response.errors)
       }
       return 'done'
     } catch (error) {
-      if (watch.mayHaveRun) this.#doubt(batch)
+      if (tracker.isUndetermined) this.#markUncertain(batch)
       this.#hasFailed = true
       throw error
     }
   }
 
-  #doubt({ indexes }: Batch): void {
+  #markUncertain({ indexes }: Batch): void {
     for (const index of indexes) this.#uncertain.add(index)
   }
 
@@ -173,25 +177,25 @@ export class Prewriter {
       this.#onePhase = false
       this.#onePhaseCommitTs = onePcCommitTs
       if (onePcCommitTs !== 0n) return
-      this.#wasDeclined = true
+      this.#didFallBack = true
     }
     if (!this.#asyncCommit) return
     if (minCommitTs === 0n) {
       this.#asyncCommit = false
-      this.#wasDeclined = true
+      this.#didFallBack = true
     } else if (minCommitTs > this.#minCommitTs) this.#minCommitTs = minCommitTs
   }
 
-  async #clear(scope: CallScope, errors: readonly kvrpcpb.KeyError[]): Promise<void> {
+  async #resolveKeyErrors(scope: CallScope, errors: readonly kvrpcpb.KeyError[]): Promise<void> {
     const { startTs } = this.#txn
     const locks = errors.map((error) => {
-      if (error.locked === undefined) throw failureOf(error, startTs)
+      if (error.locked === undefined) throw extractKeyError(error, startTs)
       return error.locked
     })
     // Waiting for younger transactions could deadlock, so the older one aborts and retries with a newer timestamp.
     const younger = locks.find(({ lockVersion }) => lockVersion > startTs)
     if (younger !== undefined) throw new WriteConflictError(startTs, younger.key, younger.lockVersion, 0n)
-    const blocking = await this.#env.locks.clearForWriter(scope, locks)
+    const blocking = await this.#env.locks.resolveForWrite(scope, locks)
     if (blocking === undefined) return
     await scope.backoff('txn-lock', new KeyLockedError(blocking.key, blocking.lockVersion))
   }
@@ -199,18 +203,21 @@ export class Prewriter {
   #request({ indexes, regionKeyCount }: Batch): kvrpcpb.PrewriteRequest {
     const { mutations, primary, secondaries, bytes } = this.#plan
     const { startTs, beganAt, forUpdateTs } = this.#txn
-    const asked = indexes.map((index) => mutations[index]!)
+    const batchMutations = indexes.map((index) => mutations[index]!)
     return kvrpcpb.PrewriteRequest.create({
-      mutations: asked.map(mutationToMessage),
+      mutations: batchMutations.map(mutationToMessage),
       primaryLock: primary,
       startVersion: startTs,
       lockTtl: lockTtlMs(bytes, this.#env.clock.now() - beganAt),
-      ...(forUpdateTs !== undefined && { forUpdateTs, pessimisticActions: asked.map(() => hasPessimisticLock) }),
+      ...(forUpdateTs !== undefined && {
+        forUpdateTs,
+        pessimisticActions: batchMutations.map(() => hasPessimisticLock),
+      }),
       txnSize: BigInt(regionKeyCount),
       minCommitTs: this.#minCommitTs,
       useAsyncCommit: this.#asyncCommit,
       // Only the primary's lock lists the secondaries, so the other requests omit them.
-      secondaries: this.#asyncCommit && asked.some(({ key }) => key === primary) ? [...secondaries] : [],
+      secondaries: this.#asyncCommit && batchMutations.some(({ key }) => key === primary) ? [...secondaries] : [],
       tryOnePc: this.#onePhase,
     })
   }

@@ -1,12 +1,11 @@
-import { checkArgument, compareBytes, emptyBytes, is, type Region } from '@stratakv/core'
+import { checkArgument, compareBytes, emptyBytes, is, type KeyRange, type Region } from '@stratakv/core'
 import { encodeBytes } from '@stratakv/wasm'
-import type { ByteRange } from '../bytes.ts'
 
 const groupBytes = 8
 const fullMarker = 0xff
 
 /** Encodes a range of transactional keys, because the boundaries of regions are encoded too. An empty bound means no limit. */
-export function boundaryRange({ start, end }: ByteRange): ByteRange {
+export function boundaryRange({ start, end }: KeyRange): KeyRange {
   return {
     start: start.length === 0 ? emptyBytes : encodeBytes(start),
     end: end.length === 0 ? emptyBytes : encodeBytes(end),
@@ -23,7 +22,7 @@ export function boundaryRange({ start, end }: ByteRange): ByteRange {
  *
  * @param range an encoded range
  */
-export function keysWithin(region: Region, range: ByteRange): ByteRange | undefined {
+export function keysWithin(region: Region, range: KeyRange): KeyRange | undefined {
   const lower = compareBytes(region.startKey, range.start) > 0 ? region.startKey : range.start
   const start = firstKeyFrom(lower)
   if (!isBelow(encodeBytes(start), region.endKey) || !isBelow(encodeBytes(start), range.end)) return undefined

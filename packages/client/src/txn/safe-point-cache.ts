@@ -1,9 +1,9 @@
 import type { Clock, Instant, MaybePromise, PlacementDriver, Timestamp } from '@stratakv/core'
-import { askUntilAnswered, type CallScope } from '../call-scope.ts'
+import { type CallScope, retryPdRequest } from '../call-scope.ts'
 import { SnapshotTooOldError, TimestampUnavailableError } from './errors.ts'
 
 /** How long a fetched safe point is cached, in milliseconds, as in client-go. */
-export const maxSafePointAgeMs = 10_000
+const maxSafePointAgeMs = 10_000
 
 export interface SafePointCacheDeps {
   readonly placementDriver: PlacementDriver
@@ -29,9 +29,9 @@ export class SafePointCache {
    * @throws SnapshotTooOldError, BackoffExhaustedError, CallAbortedError
    */
   check(scope: CallScope, readTs: Timestamp): MaybePromise<void> {
-    if (this.#deps.clock.now() < this.#freshUntil) return this.#judge(readTs)
-    const failed = (cause: unknown) => new TimestampUnavailableError('safe point', cause)
-    return askUntilAnswered(scope, () => this.#refreshed(), failed).then(() => this.#judge(readTs))
+    if (this.#deps.clock.now() < this.#freshUntil) return this.#throwIfTooOld(readTs)
+    const wrapError = (cause: unknown) => new TimestampUnavailableError('safe point', cause)
+    return retryPdRequest(scope, () => this.#refreshed(), wrapError).then(() => this.#throwIfTooOld(readTs))
   }
 
   /** Concurrent reads that find the cache expired share one request. */
@@ -44,15 +44,15 @@ export class SafePointCache {
 
   async #refresh(): Promise<void> {
     const { placementDriver, clock } = this.#deps
-    const askedAt = clock.now()
+    const requestedAt = clock.now()
     // Advancing to 0 just reads the transaction safe point. Clients follow that one, because it advances before the GC
     // safe point, which stores act on. Older GC implementations advance only the latter.
-    const told = await Promise.all([placementDriver.advanceTxnSafePoint(0n), placementDriver.gcSafePoint()])
-    for (const safePoint of told) if (safePoint > this.#safePoint) this.#safePoint = safePoint
-    this.#freshUntil = askedAt + maxSafePointAgeMs
+    const safePoints = await Promise.all([placementDriver.advanceTxnSafePoint(0n), placementDriver.gcSafePoint()])
+    for (const safePoint of safePoints) if (safePoint > this.#safePoint) this.#safePoint = safePoint
+    this.#freshUntil = requestedAt + maxSafePointAgeMs
   }
 
-  #judge(readTs: Timestamp): void {
+  #throwIfTooOld(readTs: Timestamp): void {
     if (readTs < this.#safePoint) throw new SnapshotTooOldError(readTs, this.#safePoint)
   }
 }

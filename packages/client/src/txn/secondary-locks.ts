@@ -1,10 +1,10 @@
 import type { Timestamp } from '@stratakv/core'
 import type { CheckSecondaryLocksResponse, LockInfo } from '@stratakv/proto/kvrpcpb'
 import { ProtocolViolationError } from './errors.ts'
-import type { Ending } from './txn-fate.ts'
+import type { FinalTxnStatus } from './txn-status.ts'
 
 /** `not-async` means that one of the locks is a regular 2PC lock, so the primary alone determines the status. */
-export type AsyncVerdict = Ending | { readonly type: 'not-async' }
+export type AsyncCommitStatus = FinalTxnStatus | { readonly type: 'not-async' }
 
 /**
  * Determines the status of an async commit transaction from its secondary keys. Responses may arrive in any order.
@@ -16,7 +16,7 @@ export type AsyncVerdict = Ending | { readonly type: 'not-async' }
 export class SecondaryLocks {
   readonly #startTs: Timestamp
   #commitTs: Timestamp
-  #found: AsyncVerdict | undefined
+  #found: AsyncCommitStatus | undefined
 
   constructor(primaryLock: LockInfo) {
     this.#startTs = primaryLock.lockVersion
@@ -27,12 +27,12 @@ export class SecondaryLocks {
    * Adds the response to a request for `requestedCount` keys. @throws ProtocolViolationError if it contradicts an
    * earlier one
    */
-  add(askedCount: number, { locks, commitTs }: CheckSecondaryLocksResponse): void {
-    if (locks.length >= askedCount) {
+  add(requestedCount: number, { locks, commitTs }: CheckSecondaryLocksResponse): void {
+    if (locks.length >= requestedCount) {
       for (const lock of locks) this.#addLock(lock)
       return
     }
-    const found: Ending = commitTs === 0n ? { type: 'rolled-back' } : { type: 'committed', commitTs }
+    const found: FinalTxnStatus = commitTs === 0n ? { type: 'rolled-back' } : { type: 'committed', commitTs }
     if (found.type === 'committed' && found.commitTs < this.#commitTs) {
       throw new ProtocolViolationError(
         `transaction ${this.#startTs}: a key is committed at ${found.commitTs}, before its min_commit_ts ${this.#commitTs}`,
@@ -46,20 +46,22 @@ export class SecondaryLocks {
     this.#found = found
   }
 
-  verdict(): AsyncVerdict {
+  outcome(): AsyncCommitStatus {
     return this.#found ?? { type: 'committed', commitTs: this.#commitTs }
   }
 
   #addLock(lock: LockInfo): void {
     if (lock.lockVersion !== this.#startTs) {
-      throw new ProtocolViolationError(`requested the locks of transaction ${this.#startTs}, but got one of ${lock.lockVersion}`)
+      throw new ProtocolViolationError(
+        `requested the locks of transaction ${this.#startTs}, but got one of ${lock.lockVersion}`,
+      )
     }
     if (!lock.useAsyncCommit) this.#found ??= { type: 'not-async' }
     else if (lock.minCommitTs > this.#commitTs) this.#commitTs = lock.minCommitTs
   }
 }
 
-function isSame(left: Ending, right: Ending): boolean {
+function isSame(left: FinalTxnStatus, right: FinalTxnStatus): boolean {
   if (left.type === 'committed' && right.type === 'committed') return left.commitTs === right.commitTs
   return left.type === right.type
 }

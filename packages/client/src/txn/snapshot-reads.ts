@@ -4,12 +4,12 @@ import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'
 import type { ReadFrom } from '../follower-reads.ts'
 import { smallerRequests } from '../page-size.ts'
+import { BypassedLocks } from './bypassed-locks.ts'
 import { txnCommands } from './commands.ts'
 import { KeyLockedError } from './errors.ts'
-import { failureOf } from './key-error.ts'
+import { extractKeyError } from './key-error.ts'
 import { keyName } from './key-name.ts'
 import { inParallel } from './parallel.ts'
-import { PassedLocks } from './passed-locks.ts'
 import type { TxnEnv } from './txn-env.ts'
 
 export interface SnapshotOptions {
@@ -38,7 +38,7 @@ export class SnapshotReads {
   readonly #isolation: kvrpcpb.IsolationLevel
   readonly #replicaRead: boolean
   readonly #staleRead: boolean
-  readonly #passed = new PassedLocks()
+  readonly #bypassed = new BypassedLocks()
 
   constructor(
     env: TxnEnv,
@@ -55,10 +55,10 @@ export class SnapshotReads {
   async get(scope: CallScope, key: Uint8Array): Promise<Uint8Array | undefined> {
     for (;;) {
       const request = kvrpcpb.GetRequest.create({ context: this.context(), key, version: this.timestamp })
-      const answer = this.#env.regions.callKey(scope, txnCommands.get, encodeBytes(key), request)
-      const response = isPromise(answer) ? await answer : answer
+      const result = this.#env.regions.callKey(scope, txnCommands.get, encodeBytes(key), request)
+      const response = isPromise(result) ? await result : result
       if (response.error === undefined) return response.notFound ? undefined : response.value
-      await this.passLocks(scope, [this.lockOf(response.error)])
+      await this.resolveReadLocks(scope, [this.lockOf(response.error)])
     }
   }
 
@@ -76,14 +76,14 @@ export class SnapshotReads {
   context(): kvrpcpb.Context | undefined {
     const [isolationLevel, replicaRead, staleRead] = [this.#isolation, this.#replicaRead, this.#staleRead]
     const isPlain = isolationLevel === kvrpcpb.IsolationLevel.SI && !replicaRead && !staleRead
-    if (this.#passed.isEmpty && isPlain) return undefined
-    const { resolvedLocks, committedLocks } = this.#passed.lists()
+    if (this.#bypassed.isEmpty && isPlain) return undefined
+    const { resolvedLocks, committedLocks } = this.#bypassed.lists()
     return kvrpcpb.Context.create({ isolationLevel, replicaRead, staleRead, resolvedLocks, committedLocks })
   }
 
   /** Extracts the lock from a key error. @throws the corresponding client error if the key error is not a lock */
   lockOf(error: kvrpcpb.KeyError): kvrpcpb.LockInfo {
-    if (error.locked === undefined) throw failureOf(error, this.timestamp)
+    if (error.locked === undefined) throw extractKeyError(error, this.timestamp)
     return error.locked
   }
 
@@ -91,10 +91,10 @@ export class SnapshotReads {
    * Handles the locks that a read encountered, so that the next attempt can bypass them or their transactions have had
    * time to finish.
    */
-  async passLocks(scope: CallScope, locks: readonly kvrpcpb.LockInfo[]): Promise<void> {
+  async resolveReadLocks(scope: CallScope, locks: readonly kvrpcpb.LockInfo[]): Promise<void> {
     const { locks: resolver, background } = this.#env
-    const outcome = await resolver.lookForReader(scope, this.timestamp, locks)
-    const isNew = this.#passed.add(outcome.passable, outcome.readable)
+    const outcome = await resolver.resolveForRead(scope, this.timestamp, locks)
+    const isNew = this.#bypassed.add(outcome.ignorable, outcome.accessible)
     if (outcome.removable.size > 0) {
       // The store bypasses the locks listed in a request. If a listed lock still blocked the read, the store does not
       // support that field, so the lock must be removed first.
@@ -121,29 +121,33 @@ export class SnapshotReads {
     const requests = groups.flatMap(({ region, indexes }) =>
       slices(indexes, maxBatchGetKeyCount).map((part) => ({ region, keys: part.map((index) => keys[index]!) })),
     )
-    await inParallel(requests, maxRequestsInFlight, async ({ region, keys: own }) => {
+    await inParallel(requests, maxRequestsInFlight, async ({ region, keys: regionKeys }) => {
       const part = requests.length === 1 ? scope : scope.fork()
-      const request = kvrpcpb.BatchGetRequest.create({ context: this.context(), keys: own, version: this.timestamp })
+      const request = kvrpcpb.BatchGetRequest.create({
+        context: this.context(),
+        keys: regionKeys,
+        version: this.timestamp,
+      })
       let response: kvrpcpb.BatchGetResponse | 'moved'
       let lock: kvrpcpb.LockInfo | undefined
       try {
         response = await this.#env.regions.callRegion(part, txnCommands.batchGet, region, request)
         if (response !== 'moved' && response.error !== undefined) lock = this.lockOf(response.error)
       } catch (error) {
-        const smaller = smallerRequests(error, own)
+        const smaller = smallerRequests(error, regionKeys)
         if (smaller === undefined) throw error
-        for (const few of smaller) await this.#readInto(part, few, found)
+        for (const subset of smaller) await this.#readInto(part, subset, found)
         return
       }
-      if (lock !== undefined) await this.passLocks(part, [lock])
-      if (response === 'moved' || lock !== undefined) return this.#readInto(part, own, found)
+      if (lock !== undefined) await this.resolveReadLocks(part, [lock])
+      if (response === 'moved' || lock !== undefined) return this.#readInto(part, regionKeys, found)
       const locks: kvrpcpb.LockInfo[] = []
       for (const { error, key, value } of response.pairs) {
         if (error === undefined) found.set(keyName(key), value)
         else locks.push(this.lockOf(error))
       }
       if (locks.length === 0) return
-      await this.passLocks(part, locks)
+      await this.resolveReadLocks(part, locks)
       return this.#readInto(
         part,
         locks.map(({ key }) => key),

@@ -1,7 +1,7 @@
-import { compareBytes, emptyBytes, is, type Region } from '@stratakv/core'
+import { compareBytes, emptyBytes, is, type KeyRange, type Region } from '@stratakv/core'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
-import { type ByteRange, keyAfter } from '../bytes.ts'
+import { keyAfter } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
 import { PageSize } from '../page-size.ts'
 import { type KeyValue, maxScanPageSize } from '../raw-options.ts'
@@ -17,12 +17,12 @@ export interface TxnScanOptions extends TxnCallOptions {
   readonly limit?: number | undefined
   /** If true, values are not fetched and are returned as empty. */
   readonly keyOnly?: boolean | undefined
-  /** Number of pairs fetched per request, from 1 to {@link maxScanPageSize}. Default: {@link defaultScanPageCount}. */
+  /** Number of pairs fetched per request, from 1 to {@link maxScanPageSize}. Default: {@link defaultScanPageSize}. */
   readonly pageSize?: number | undefined
 }
 
 /** client-go's default. */
-export const defaultScanPageCount = 256
+export const defaultScanPageSize = 256
 
 export const validScanOptions = is.options<TxnScanOptions>({
   signal: is.abortSignal,
@@ -39,7 +39,7 @@ type DirectedScanOptions = TxnScanOptions & { readonly reverse: boolean }
 export async function* scanPairs(
   env: TxnEnv,
   reads: SnapshotReads,
-  range: ByteRange,
+  range: KeyRange,
   options: DirectedScanOptions,
 ): AsyncGenerator<KeyValue, void, undefined> {
   const scan = new SnapshotScan(env.regions, reads, range, options)
@@ -50,12 +50,12 @@ export async function* scanPairs(
       return pairs
     })
     if (page === undefined) return
-    for (const { key, value } of page) yield { key: env.bytes.own(key), value: env.bytes.own(value) }
+    for (const { key, value } of page) yield { key: env.bytes.toOwned(key), value: env.bytes.toOwned(value) }
   }
 }
 
 /** The state of a scan. Each page is one request to one region. */
-export class SnapshotScan {
+class SnapshotScan {
   readonly #regions: RegionRequests
   readonly #reads: SnapshotReads
   readonly #keyOnly: boolean
@@ -70,7 +70,7 @@ export class SnapshotScan {
   #leftCount: number
   #isDone = false
 
-  constructor(regions: RegionRequests, reads: SnapshotReads, range: ByteRange, options: DirectedScanOptions) {
+  constructor(regions: RegionRequests, reads: SnapshotReads, range: KeyRange, options: DirectedScanOptions) {
     const { start, end } = boundaryRange(range)
     this.#regions = regions
     this.#reads = reads
@@ -79,7 +79,7 @@ export class SnapshotScan {
     this.#keyOnly = options.keyOnly ?? false
     this.#reverse = options.reverse
     this.#leftCount = options.limit ?? Number.POSITIVE_INFINITY
-    this.#pageSize = new PageSize(options.pageSize ?? defaultScanPageCount)
+    this.#pageSize = new PageSize(options.pageSize ?? defaultScanPageSize)
     this.#isDone = end.length > 0 && compareBytes(start, end) >= 0
   }
 
@@ -89,21 +89,21 @@ export class SnapshotScan {
       const region = await this.#locate(scope)
       const range = keysWithin(region, { start: this.#start, end: this.#end })
       if (range === undefined) {
-        this.#leave(region)
+        this.#advancePastRegion(region)
         continue
       }
       const limit = Math.min(this.#pageSize.count, this.#leftCount)
-      const answer = await this.#ask(scope, region, range, limit)
-      if (answer === 'again') continue
-      if ('lock' in answer) {
-        await this.#reads.passLocks(scope, [answer.lock])
+      const result = await this.#fetchPage(scope, region, range, limit)
+      if (result === 'again') continue
+      if ('lock' in result) {
+        await this.#reads.resolveReadLocks(scope, [result.lock])
         continue
       }
-      const { pairs } = answer
-      this.#pageSize.came(pairs)
+      const { pairs } = result
+      this.#pageSize.observe(pairs)
       const page = await this.#readThroughLocks(scope, pairs)
-      if (pairs.length < limit) this.#leave(region)
-      else this.#moveBehind(pairs.at(-1)!)
+      if (pairs.length < limit) this.#advancePastRegion(region)
+      else this.#advancePastKey(pairs.at(-1)!)
       if (page.length === 0) continue
       this.#leftCount -= page.length
       return page
@@ -114,10 +114,10 @@ export class SnapshotScan {
   /**
    * Returns `again` if the region has moved or the page must be smaller, and `lock` if a lock blocks the whole request.
    */
-  async #ask(
+  async #fetchPage(
     scope: CallScope,
     region: Region,
-    range: ByteRange,
+    range: KeyRange,
     limit: number,
   ): Promise<'again' | { readonly lock: kvrpcpb.LockInfo } | { readonly pairs: readonly kvrpcpb.KvPair[] }> {
     try {
@@ -126,7 +126,7 @@ export class SnapshotScan {
       if (response.error !== undefined) return { lock: this.#reads.lockOf(response.error) }
       return { pairs: response.pairs }
     } catch (error) {
-      if (this.#pageSize.shrinksFor(error, limit)) return 'again'
+      if (this.#pageSize.shrinkOnError(error, limit)) return 'again'
       throw error
     }
   }
@@ -152,7 +152,7 @@ export class SnapshotScan {
   async #readThroughLocks(scope: CallScope, pairs: readonly kvrpcpb.KvPair[]): Promise<KeyValue[]> {
     const locks = pairs.flatMap(({ error }) => (error === undefined ? [] : [this.#reads.lockOf(error)]))
     if (locks.length === 0) return pairs.map(({ key, value }) => ({ key, value }))
-    await this.#reads.passLocks(scope, locks)
+    await this.#reads.resolveReadLocks(scope, locks)
     const found = await this.#reads.batchGet(
       scope,
       locks.map(({ key }) => key),
@@ -171,7 +171,7 @@ export class SnapshotScan {
   }
 
   /** Continues after the last pair of a full page, because more may follow in the same region. */
-  #moveBehind({ key, error }: kvrpcpb.KvPair): void {
+  #advancePastKey({ key, error }: kvrpcpb.KvPair): void {
     const lastKey = error?.locked?.key ?? key
     if (this.#reverse) this.#end = encodeBytes(lastKey)
     else this.#start = encodeBytes(keyAfter(lastKey))
@@ -179,7 +179,7 @@ export class SnapshotScan {
   }
 
   /** Continues with the next region, because this one has no more keys in the range. */
-  #leave({ startKey, endKey }: Region): void {
+  #advancePastRegion({ startKey, endKey }: Region): void {
     const next = this.#reverse ? startKey : endKey
     if (this.#reverse) this.#end = next
     else this.#start = next

@@ -1,5 +1,5 @@
 import { checkArgument, checkNoSurplus, type Timestamp } from '@stratakv/core'
-import { type Bytes, type KeyRange, toByteRange } from '../bytes.ts'
+import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
 import type { KeyValue } from '../raw-options.ts'
 import { keyName } from './key-name.ts'
 import type { SnapshotReads } from './snapshot-reads.ts'
@@ -13,7 +13,7 @@ import { type TxnCallOptions, type TxnEnv, validCallOptions } from './txn-env.ts
  * Strings are encoded as UTF-8. Arguments are copied before the call returns, and the caller owns the results.
  *
  * **Errors.** Any call may fail with InvalidArgumentError, SnapshotTooOldError, BackoffExhaustedError,
- * CallAbortedError, CallRefusedError or ClosedError.
+ * CallAbortedError, CallRejectedError or ClosedError.
  */
 export class Snapshot {
   readonly #env: TxnEnv
@@ -31,13 +31,13 @@ export class Snapshot {
 
   /** Returns the value of `key`, or `undefined` if it does not exist. */
   async get(key: Bytes, options?: TxnCallOptions, ...surplus: []): Promise<Uint8Array | undefined> {
-    const keyBytes = this.#env.bytes.call.takeArgument('key', key)
+    const keyBytes = this.#env.bytes.call.copyArgument('key', key)
     checkArgument('options', options, validCallOptions)
     checkNoSurplus(2, surplus)
     return await this.#env.call(kinds.get, options?.signal, async (scope) => {
       const value = await this.#reads.get(scope, keyBytes)
       await this.#reads.checkSafePoint(scope)
-      return value === undefined ? undefined : this.#env.bytes.own(value)
+      return value === undefined ? undefined : this.#env.bytes.toOwned(value)
     })
   }
 
@@ -47,7 +47,7 @@ export class Snapshot {
     options?: TxnCallOptions,
     ...surplus: []
   ): Promise<(Uint8Array | undefined)[]> {
-    const keyBytes = this.#env.bytes.call.takeKeys(keys)
+    const keyBytes = this.#env.bytes.call.copyKeys(keys)
     checkArgument('options', options, validCallOptions)
     checkNoSurplus(2, surplus)
     return await this.#env.call(kinds.batchGet, options?.signal, async (scope) => {
@@ -55,7 +55,7 @@ export class Snapshot {
       await this.#reads.checkSafePoint(scope)
       return keyBytes.map((key) => {
         const value = found.get(keyName(key))
-        return value === undefined ? undefined : this.#env.bytes.own(value)
+        return value === undefined ? undefined : this.#env.bytes.toOwned(value)
       })
     })
   }
@@ -64,7 +64,7 @@ export class Snapshot {
    * Iterates over the pairs in `range` in ascending key order. Pages are fetched lazily, and leaving the loop ends the
    * scan. Each page has its own backoff budget.
    */
-  scan(range: KeyRange = {}, options?: TxnScanOptions, ...surplus: []): AsyncGenerator<KeyValue, void, undefined> {
+  scan(range: KeyRangeInput = {}, options?: TxnScanOptions, ...surplus: []): AsyncGenerator<KeyValue, void, undefined> {
     const bytes = toByteRange(this.#env.bytes.call, range)
     checkArgument('options', options, validScanOptions)
     checkNoSurplus(2, surplus)
@@ -73,7 +73,7 @@ export class Snapshot {
 
   /** Like `scan`, but iterates over `[start, end)` in descending key order. */
   reverseScan(
-    range: KeyRange = {},
+    range: KeyRangeInput = {},
     options?: TxnScanOptions,
     ...surplus: []
   ): AsyncGenerator<KeyValue, void, undefined> {

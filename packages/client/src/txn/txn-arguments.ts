@@ -2,7 +2,7 @@ import { is } from '@stratakv/core'
 import { validReadFrom } from '../follower-reads.ts'
 import type { BackgroundTasksOptions } from './background-tasks.ts'
 import type { LockResolverOptions } from './lock-resolver.ts'
-import type { LockSweepOptions } from './lock-sweep.ts'
+import type { ResolveLocksOptions } from './lock-sweep.ts'
 import type { RunOptions, SnapshotAtOptions, TxnClientOptions } from './txn-client.ts'
 
 /** The body of a generator would never run, and the empty transaction would commit. */
@@ -14,10 +14,10 @@ export const validWork = is.satisfying(
 export const validRunOptions = is.options<RunOptions>({
   mode: is.oneOf('optimistic', 'pessimistic'),
   signal: is.abortSignal,
-  lockWaitMs: is.number(0),
+  lockWaitTimeoutMs: is.number(0),
   asyncCommit: is.boolean,
   onePhaseCommit: is.boolean,
-  maxEntryCount: is.integer(0),
+  maxEntries: is.integer(0),
   maxEntryBytes: is.integer(0),
   maxTransactionBytes: is.integer(0),
 })
@@ -30,14 +30,14 @@ export const validSnapshotOptions = is.options<SnapshotAtOptions>({
   signal: is.abortSignal,
 })
 
-export const validLockSweepOptions = is.options<LockSweepOptions>({
+export const validResolveLocksOptions = is.options<ResolveLocksOptions>({
   signal: is.abortSignal,
   // ScanLockRequest.limit has 32 bits.
   pageSize: is.integer(1, 2 ** 32 - 1),
 })
 
 export const validTxnClientOptions = is.options<TxnClientOptions>({
-  budgetMs: is.number(0),
-  background: is.object<BackgroundTasksOptions>({ maxTaskCount: is.integer(0), closeWaitMs: is.number(0) }),
-  lockResolver: is.object<LockResolverOptions>({ maxEndingCount: is.integer(0) }),
+  maxBackoffMs: is.number(0),
+  background: is.object<BackgroundTasksOptions>({ maxTasks: is.integer(0), closeTimeoutMs: is.number(0) }),
+  lockResolver: is.object<LockResolverOptions>({ resolvedCacheSize: is.integer(0) }),
 })

@@ -15,7 +15,7 @@ export class TxnBytes {
   }
 
   /** Returns the bytes in a form that the caller may keep and modify, copying them if necessary. */
-  own(bytes: Uint8Array): Uint8Array {
-    return this.#sharesMessages ? this.#results.take(bytes) : bytes
+  toOwned(bytes: Uint8Array): Uint8Array {
+    return this.#sharesMessages ? this.#results.copy(bytes) : bytes
   }
 }

@@ -8,19 +8,19 @@ import {
   type Timestamp,
   withDefaults,
 } from '@stratakv/core'
-import { type Bytes, type KeyRange, toByteRange } from '../bytes.ts'
+import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
 import type { CallScopes } from '../call-scope.ts'
 import type { RegionRequests } from '../region-requests.ts'
 import { UserCalls } from '../user-calls.ts'
 import { BackgroundTasks, type BackgroundTasksOptions, defaultBackgroundTasksOptions } from './background-tasks.ts'
 import type { TransactionOptions } from './base-transaction.ts'
-import { CommitOffers } from './commit-offers.ts'
 import { TransactionFinishedError } from './errors.ts'
+import { FastCommitGate } from './fast-commit-gate.ts'
 import { freshTimestamp } from './fresh-timestamp.ts'
-import { isWorthRestarting } from './key-error.ts'
+import { isRetryableTxnError } from './key-error.ts'
 import { type KeyVersions, readVersions } from './key-versions.ts'
 import { defaultLockResolverOptions, LockResolver, type LockResolverOptions } from './lock-resolver.ts'
-import { LockSweep, type LockSweepOptions, type LockSweepReport } from './lock-sweep.ts'
+import { LockSweep, type ResolveLocksOptions, type ResolveLocksResult } from './lock-sweep.ts'
 import { PessimisticTransaction } from './pessimistic-transaction.ts'
 import { SafePointCache } from './safe-point-cache.ts'
 import { Snapshot } from './snapshot.ts'
@@ -46,13 +46,13 @@ export interface TxnClientOptions {
    * Maximum total backoff time of one call, in milliseconds. For `txn()`, it limits the backoff between attempts.
    * Default: 40,000.
    */
-  readonly budgetMs: number
+  readonly maxBackoffMs: number
   readonly background: BackgroundTasksOptions
   readonly lockResolver: LockResolverOptions
 }
 
 export const defaultTxnClientOptions: TxnClientOptions = {
-  budgetMs: 40_000,
+  maxBackoffMs: 40_000,
   background: defaultBackgroundTasksOptions,
   lockResolver: defaultLockResolverOptions,
 }
@@ -111,11 +111,11 @@ export class TxnClient {
       clock,
       locks: new LockResolver({ regions, placementDriver, telemetry }, options.lockResolver),
       safePoints: new SafePointCache({ placementDriver, clock }),
-      offers: new CommitOffers({ clock }),
+      fastCommitGate: new FastCommitGate({ clock }),
       background: new BackgroundTasks({ clock }, options.background),
-      call: (kind, signal, body) => this.#calls.run(kind, options.budgetMs, signal, body),
+      call: (kind, signal, body) => this.#calls.run(kind, options.maxBackoffMs, signal, body),
       bytes: new TxnBytes({ sharesMessages }),
-      openScope: (signal) => scopes.open({ budgetMs: options.budgetMs, signal }),
+      openScope: (signal) => scopes.open({ maxBackoffMs: options.maxBackoffMs, signal }),
       onLostSecondary: () => lostSecondaries.add(1),
     }
   }
@@ -144,8 +144,8 @@ export class TxnClient {
     mode,
     ...options
   }: RunOptions<Mode> = {}): Promise<TransactionByMode[Mode]> {
-    if (mode !== 'pessimistic' && options.lockWaitMs !== undefined) {
-      throw new InvalidArgumentError('options.lockWaitMs', "needs mode: 'pessimistic'")
+    if (mode !== 'pessimistic' && options.lockWaitTimeoutMs !== undefined) {
+      throw new InvalidArgumentError('options.lockWaitTimeoutMs', "needs mode: 'pessimistic'")
     }
     const beganAt = this.#env.clock.now()
     const startTs = await this.timestamp({ signal })
@@ -172,7 +172,7 @@ export class TxnClient {
         if (txn.state === 'committing') throw new TransactionFinishedError(txn.startTs, txn.state)
         return result
       } catch (error) {
-        if (txn.state !== 'rolled-back' || !isWorthRestarting(error, txn.startTs)) throw error
+        if (txn.state !== 'rolled-back' || !isRetryableTxnError(error, txn.startTs)) throw error
         await waits.backoff('txn-lock-fast', error)
       }
     }
@@ -186,9 +186,9 @@ export class TxnClient {
   /** See `TikvClient.resolveLocksBefore`. @throws BackoffExhaustedError, CallAbortedError */
   resolveLocksBefore(
     safePoint: Timestamp,
-    range: KeyRange = {},
-    options: LockSweepOptions = {},
-  ): Promise<LockSweepReport> {
+    range: KeyRangeInput = {},
+    options: ResolveLocksOptions = {},
+  ): Promise<ResolveLocksResult> {
     return new LockSweep(this.#env, safePoint, options).run(toByteRange(this.#env.bytes.call, range))
   }
 

@@ -3,7 +3,7 @@ import type { CallScope } from '../call-scope.ts'
 import type { RegionRequests } from '../region-requests.ts'
 import type { CallKind } from '../user-calls.ts'
 import type { BackgroundTasks } from './background-tasks.ts'
-import type { CommitOffers } from './commit-offers.ts'
+import type { FastCommitGate } from './fast-commit-gate.ts'
 import type { LockResolver } from './lock-resolver.ts'
 import type { SafePointCache } from './safe-point-cache.ts'
 import type { TxnBytes } from './txn-bytes.ts'
@@ -23,7 +23,7 @@ export interface TxnEnv {
   readonly bytes: TxnBytes
   readonly locks: LockResolver
   readonly safePoints: SafePointCache
-  readonly offers: CommitOffers
+  readonly fastCommitGate: FastCommitGate
   readonly background: BackgroundTasks
   /**
    * Runs an API call with a backoff budget, a span and a latency metric. Never throws: errors from `body` become

@@ -1,4 +1,4 @@
-import { below, ClosedError, noTelemetry, seededRandom, type Timestamp } from '@stratakv/core'
+import { ClosedError, noTelemetry, randomBelow, seededRandom, type Timestamp } from '@stratakv/core'
 import { forSeeds, type SimulatedClock, simulatedClock } from '@stratakv/testkit'
 import { encodeBytes } from '@stratakv/wasm'
 import { beforeEach, describe, expect, it } from 'vitest'
@@ -6,7 +6,7 @@ import {
   CallAbortedError,
   type Change,
   type ChangeBatch,
-  ChangesGoneError,
+  ChangesExpiredError,
   createClient,
   InvalidArgumentError,
   type TikvClient,
@@ -90,8 +90,8 @@ describe('changes', () => {
     store.cluster.transferLeader(encodeBytes(bytes('a')), 1)
     store.cluster.transferLeader(encodeBytes(bytes('z')), 2)
     for (const knows of [true, false]) {
-      store.knowsDeregister = knows
-      store.hurried.length = 0
+      store.supportsDeregister = knows
+      store.resolvedTsRequests.length = 0
       const stop = new AbortController()
       const reading = reader(client.changes({ from: store.now, signal: stop.signal }).batches())
       await settle()
@@ -99,13 +99,13 @@ describe('changes', () => {
         store.write(new Map([['a', value]]))
         await clock.advance(1)
       }
-      expect(store.hurried).toEqual([2])
+      expect(store.resolvedTsRequests).toEqual([2])
       await settle()
       expect(reading.shown).toEqual(['a=1', 'a=2'])
       store.write(new Map([['a', '3']]))
       await clock.advance(1)
       // TiKV 6.1 responded with an error, so it gets no further requests.
-      expect(store.hurried).toEqual(knows ? [2, 2] : [2])
+      expect(store.resolvedTsRequests).toEqual(knows ? [2, 2] : [2])
       stop.abort()
       await reading.done.catch(() => {})
     }
@@ -174,7 +174,7 @@ describe('changes', () => {
     const reading = reader(client.changes({ from: 49n }).batches())
     await settle()
     const error = await reading.done.catch((caught: unknown) => caught)
-    expect(error).toBeInstanceOf(ChangesGoneError)
+    expect(error).toBeInstanceOf(ChangesExpiredError)
     expect(error).toMatchObject({ from: 49n, safePoint: 50n })
     expect(store.subscriptionCount).toBe(0)
   })
@@ -182,8 +182,8 @@ describe('changes', () => {
   it('are retained for a named consumer, from its last processed checkpoint', async () => {
     const stop = new AbortController()
     const from = store.now
-    const keepFor = { name: 'mailer', seconds: 30 }
-    const batches = client.changes({ from, keepFor, signal: stop.signal }).batches()[Symbol.asyncIterator]()
+    const retention = { name: 'mailer', ttlSeconds: 30 }
+    const batches = client.changes({ from, retention, signal: stop.signal }).batches()[Symbol.asyncIterator]()
     const first = batches.next()
     await settle()
     expect(store.holds).toEqual(new Map([['changes/mailer', from]]))
@@ -196,7 +196,7 @@ describe('changes', () => {
     stop.abort()
     await settle()
     clock.assertIdle()
-    expect(() => client.changes({ keepFor: { name: 'mailer', seconds: 0 } })).toThrow(InvalidArgumentError)
+    expect(() => client.changes({ retention: { name: 'mailer', ttlSeconds: 0 } })).toThrow(InvalidArgumentError)
   })
 
   it('of raw keys need API V2', () => {
@@ -204,12 +204,12 @@ describe('changes', () => {
   })
 
   it('survive a store that treats a deregistration as a new subscription', async () => {
-    store.knowsDeregister = false
+    store.supportsDeregister = false
     store.cluster.split(encodeBytes(bytes('m')))
     const reading = reader(client.changes({ from: store.now }).batches())
     await settle()
     store.cluster.merge(encodeBytes(bytes('a')))
-    store.endOutdated()
+    store.endStaleSubscriptions()
     store.write(new Map([['a', '1']]))
     store.write(new Map([['z', '2']]))
     await settle()
@@ -345,8 +345,8 @@ it('replaying changes into a map matches the store at each checkpoint, under reg
   const keys = Array.from('abcdefghijkl')
   await forSeeds(150, async (_seed, random) => {
     open()
-    store.knowsDeregister = below(random, 4) !== 0
-    const pick = (count: number) => below(random, count)
+    store.supportsDeregister = randomBelow(random, 4) !== 0
+    const pick = (count: number) => randomBelow(random, count)
     const maxBufferBytes = pick(3) === 0 ? 3000 : undefined
     const replayed = new Map<string, string>()
     let checkpoint: Timestamp = store.now
@@ -399,7 +399,7 @@ it('replaying changes into a map matches the store at each checkpoint, under reg
           break
         }
         case 4:
-          store.disturb(random, keys)
+          store.injectRandomEvent(random, keys)
           break
         case 5:
           store.stepScans(1 + pick(4))

@@ -38,7 +38,7 @@ it('keeps every range subscribed when a region merges and splits before its epoc
   const source = store.cluster.regionOf(boundary('h'))
   store.cluster.merge(boundary('b'))
   store.cluster.split(boundary('c'), 'right')
-  store.endOutdated(source.id)
+  store.endStaleSubscriptions(source.id)
   await settle()
   for (const key of 'abcz') store.write(new Map([[key, '1']]))
   await settle()

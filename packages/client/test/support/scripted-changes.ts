@@ -1,5 +1,4 @@
 import {
-  below,
   type Clock,
   type InProcessServer,
   InProcessServers,
@@ -10,6 +9,7 @@ import {
   type RegionWithLeader,
   type Rpc,
   type RpcStream,
+  randomBelow,
   streaming,
   type Timestamp,
   unary,
@@ -68,11 +68,11 @@ export class ScriptedChanges {
   now: Timestamp = 1n
   gcSafePoint: Timestamp = 0n
   /** If false, a deregistration is treated as a new subscription, as in TiKV 6.1. */
-  knowsDeregister = true
+  supportsDeregister = true
   /** Service safe points by service ID. */
   readonly holds = new Map<string, Timestamp>()
   /** The stores from which a client requested newer resolved timestamps, in request order. */
-  readonly hurried: number[] = []
+  readonly resolvedTsRequests: number[] = []
   /** Subscriptions so far. */
   requestCount = 0
   readonly #servers = new InProcessServers()
@@ -126,7 +126,7 @@ export class ScriptedChanges {
   prewrite(startTs: Timestamp, writes: Writes): void {
     for (const [key, value] of writes) {
       this.#locks.set(key, { startTs, value })
-      this.#tell(key, prewriteRow(key, { startTs, value }))
+      this.#emitRow(key, prewriteRow(key, { startTs, value }))
     }
   }
 
@@ -136,14 +136,14 @@ export class ScriptedChanges {
       this.#locks.delete(key)
       this.#history.push({ key, startTs, commitTs, value })
       const opType = value === undefined ? Event_Row_OpType.DELETE : Event_Row_OpType.PUT
-      this.#tell(key, { type: Event_LogType.COMMIT, opType, startTs, commitTs })
+      this.#emitRow(key, { type: Event_LogType.COMMIT, opType, startTs, commitTs })
     }
   }
 
   rollback(startTs: Timestamp, keys: readonly string[]): void {
     for (const key of keys) {
       this.#locks.delete(key)
-      this.#tell(key, { type: Event_LogType.ROLLBACK, startTs })
+      this.#emitRow(key, { type: Event_LogType.ROLLBACK, startTs })
     }
   }
 
@@ -181,7 +181,7 @@ export class ScriptedChanges {
   }
 
   /** Call this after regions or leaders have changed. Ends the stale subscriptions of all regions, or of one. */
-  endOutdated(regionId?: number): void {
+  endStaleSubscriptions(regionId?: number): void {
     this.#subscriptions = this.#subscriptions.filter((one) => {
       if (regionId !== undefined && one.request.regionId !== regionId) return true
       const error = this.#check(one.storeId, one.request)
@@ -227,12 +227,12 @@ export class ScriptedChanges {
   }
 
   /** Applies one random cluster event. */
-  disturb(random: Random, keys: readonly string[]): void {
-    const key = encodeBytes(bytes(keys[below(random, keys.length)]!))
-    const storeId = 1 + below(random, this.#running.size === 0 ? 1 : 3)
-    switch (below(random, 6)) {
+  injectRandomEvent(random: Random, keys: readonly string[]): void {
+    const key = encodeBytes(bytes(keys[randomBelow(random, keys.length)]!))
+    const storeId = 1 + randomBelow(random, this.#running.size === 0 ? 1 : 3)
+    switch (randomBelow(random, 6)) {
       case 0:
-        this.cluster.split(key, below(random, 2) === 0 ? 'left' : 'right')
+        this.cluster.split(key, randomBelow(random, 2) === 0 ? 'left' : 'right')
         break
       case 1:
         this.cluster.merge(key)
@@ -247,17 +247,17 @@ export class ScriptedChanges {
         this.start(storeId)
         break
       case 5:
-        this.congest(keys[below(random, keys.length)]!)
+        this.congest(keys[randomBelow(random, keys.length)]!)
         break
     }
-    this.endOutdated()
+    this.endStaleSubscriptions()
   }
 
   #receive(storeId: number, stream: FeedStream, request: ChangeDataRequest): void {
     const { regionId, requestId } = request
-    if (regionId === 0 && requestId === 0) this.hurried.push(storeId)
+    if (regionId === 0 && requestId === 0) this.resolvedTsRequests.push(storeId)
     const known = this.#subscriptions.find((one) => one.stream === stream && one.request.regionId === regionId)
-    if (request.request?.case === 'deregister' && this.knowsDeregister) {
+    if (request.request?.case === 'deregister' && this.supportsDeregister) {
       this.#subscriptions = this.#subscriptions.filter((one) => one !== known)
       return
     }
@@ -285,7 +285,7 @@ export class ScriptedChanges {
     return rows
   }
 
-  #tell(key: string, row: Partial<Event_Row>): void {
+  #emitRow(key: string, row: Partial<Event_Row>): void {
     const entries = [Event_Row.create({ ...row, key: bytes(key) })]
     for (const one of this.#subscriptions) {
       if (this.#holds(one.request.regionId, key)) this.#send(one, { case: 'entries', value: { entries } })

@@ -154,7 +154,7 @@ export class ScriptedCluster {
   }
 
   readonly rpc: Rpc = {
-    supports: { batchingPays: false },
+    supports: { prefersBatching: false },
     unary: <Req, Res>(
       address: string,
       method: MethodDefinition<Req, Res>,
@@ -173,11 +173,11 @@ export class ScriptedCluster {
   readonly placementDriver: PlacementDriver = {
     ...({} as PlacementDriver),
     regionByKey: (key) =>
-      this.#ask('regionByKey', () =>
+      this.#callPd('regionByKey', () =>
         this.#view().find(({ region }) => keyInRange(key, region.startKey, region.endKey)),
       ),
     regionsInRange: (start, end, limit) =>
-      this.#ask('regionsInRange', () => {
+      this.#callPd('regionsInRange', () => {
         const found = this.#view().filter(
           ({ region }) =>
             (region.endKey.length === 0 || compareBytes(region.endKey, start) > 0) &&
@@ -186,19 +186,19 @@ export class ScriptedCluster {
         return limit === 0 ? found : found.slice(0, limit)
       }),
     store: (id) =>
-      this.#ask('store', () => {
+      this.#callPd('store', () => {
         const address = this.#addresses.get(id)
         if (address === undefined) return undefined
         return { id, address, state: 'up' } as StoreMeta
       }),
   }
 
-  async #ask<T>(name: string, answer: () => T): Promise<T> {
+  async #callPd<T>(name: string, respond: () => T): Promise<T> {
     this.placementDriverCalls.push(name)
     await Promise.resolve()
     const error = this.placementDriverScript.shift()
     if (error !== undefined) throw error
-    return answer()
+    return respond()
   }
 
   #view(): readonly RegionWithLeader[] {
@@ -237,7 +237,8 @@ export class ScriptedCluster {
     if (regionError !== undefined) return { ...empty, regionError }
     const region = this.#regions.find(({ id }) => id === context.regionId)!
     const result = this.#raw.execute(method.path, request, region)
-    if (scripted === 'executed-without-response') throw new RpcStatusError(rpcStatus.unavailable, 'the connection broke')
+    if (scripted === 'executed-without-response')
+      throw new RpcStatusError(rpcStatus.unavailable, 'the connection broke')
     return { ...empty, ...result }
   }
 

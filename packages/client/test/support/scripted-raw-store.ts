@@ -46,7 +46,7 @@ export class ScriptedRawStore {
     const { cf, key, keys, pairs } = request as Named
     const family = this.#families.get(cf || 'default')
     const allKeys = [...(key === undefined ? [] : [key]), ...(keys ?? []), ...(pairs ?? []).map((pair) => pair.key)]
-    const error = family === undefined ? `invalid column family: ${cf}` : refusalOf(allKeys)
+    const error = family === undefined ? `invalid column family: ${cf}` : checkKeySizes(allKeys)
     if (error !== undefined) {
       const pair = kvrpcpb.KvPair.create({ error: kvrpcpb.KeyError.create({ abort: error }) })
       return path === tikvMethods.rawBatchGet.path ? { pairs: [pair] } : { error }
@@ -122,7 +122,7 @@ export class ScriptedRawStore {
   }
 }
 
-function refusalOf(keys: readonly Uint8Array[]): string | undefined {
+function checkKeySizes(keys: readonly Uint8Array[]): string | undefined {
   const large = keys.find((key) => key.length > maxKeyBytes)
   return large && `max key size exceeded, size: ${large.length}, limit: ${maxKeyBytes}`
 }

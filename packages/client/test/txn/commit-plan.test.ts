@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { cutBatches, lockTtlMs, maxBatchBytes, planCommit } from '../../src/txn/commit-plan.ts'
+import { lockTtlMs, maxBatchBytes, planCommit, splitBatches } from '../../src/txn/commit-plan.ts'
 import type { Mutation } from '../../src/txn/mem-buffer.ts'
 
 const none = new Uint8Array(0)
@@ -46,8 +46,8 @@ describe('a commit', () => {
       mutation('d', 'put', new Uint8Array(3 * maxBatchBytes)),
       mutation('e'),
     ]
-    expect(cutBatches(mutations, [0, 1, 2, 3, 4])).toEqual([[0, 1], [2, 3], [4]])
-    expect(cutBatches(mutations, [4, 2])).toEqual([[4, 2]])
-    expect(cutBatches(mutations, [])).toEqual([])
+    expect(splitBatches(mutations, [0, 1, 2, 3, 4])).toEqual([[0, 1], [2, 3], [4]])
+    expect(splitBatches(mutations, [4, 2])).toEqual([[4, 2]])
+    expect(splitBatches(mutations, [])).toEqual([])
   })
 })

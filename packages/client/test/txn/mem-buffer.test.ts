@@ -1,11 +1,11 @@
-import { below, compareBytes } from '@stratakv/core'
+import { compareBytes, randomBelow } from '@stratakv/core'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { EntryTooLargeError, KeyExistsError, TransactionTooLargeError } from '../../src/txn/errors.ts'
 import { MemBuffer } from '../../src/txn/mem-buffer.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
-const limits = { maxEntryCount: 100, maxEntryBytes: 100, maxTransactionBytes: 10_000 }
+const limits = { maxEntries: 100, maxEntryBytes: 100, maxTransactionBytes: 10_000 }
 const key = bytes('k')
 const none = new Uint8Array(0)
 
@@ -42,7 +42,7 @@ describe('a buffer of mutations', () => {
   })
 
   it('rejects a write over a limit and stays unchanged', () => {
-    const buffer = new MemBuffer({ maxEntryCount: 2, maxEntryBytes: 5, maxTransactionBytes: 8 })
+    const buffer = new MemBuffer({ maxEntries: 2, maxEntryBytes: 5, maxTransactionBytes: 8 })
     expect(() => buffer.put(key, bytes('12345'))).toThrow(EntryTooLargeError)
     buffer.put(key, bytes('1234'))
     expect(() => buffer.put(bytes('l'), bytes('123'))).toThrow(TransactionTooLargeError)
@@ -55,7 +55,7 @@ describe('a buffer of mutations', () => {
   it('returns the values of locked keys until they are written', () => {
     const buffer = new MemBuffer({ ...limits, maxTransactionBytes: 8 })
     buffer.put(bytes('own'), bytes('w'))
-    buffer.found(
+    buffer.addLocked(
       new Map([
         [bytes('a'), bytes('v')],
         [bytes('b'), undefined],
@@ -72,32 +72,33 @@ describe('a buffer of mutations', () => {
     buffer.insert(bytes('b'), bytes('x'))
     // All keys or none.
     expect(() =>
-      buffer.found(
+      buffer.addLocked(
         new Map([
           [bytes('c'), undefined],
           [bytes('b'), bytes('v')],
         ]),
       ),
     ).toThrow(KeyExistsError)
-    expect(() => buffer.found(new Map([[bytes('c'), bytes('v')]]))).toThrow(TransactionTooLargeError)
+    expect(() => buffer.addLocked(new Map([[bytes('c'), bytes('v')]]))).toThrow(TransactionTooLargeError)
     expect([buffer.entryCount, buffer.bytes]).toEqual([3, 8])
   })
 
   it('matches a sorted list of pairs', async () => {
     await forSeeds(50, (_, random) => {
       const buffer = new MemBuffer(limits)
-      const twin: { key: Uint8Array; value: Uint8Array | undefined }[] = []
-      const anyKey = () => Uint8Array.from({ length: below(random, 3) }, () => [0, 1, 127, 128, 255][below(random, 5)]!)
+      const reference: { key: Uint8Array; value: Uint8Array | undefined }[] = []
+      const anyKey = () =>
+        Uint8Array.from({ length: randomBelow(random, 3) }, () => [0, 1, 127, 128, 255][randomBelow(random, 5)]!)
       for (let step = 0; step < 60; step++) {
         const written = anyKey()
-        const value = below(random, 3) === 0 ? undefined : Uint8Array.of(step)
+        const value = randomBelow(random, 3) === 0 ? undefined : Uint8Array.of(step)
         if (value === undefined) buffer.delete(written)
         else buffer.put(written, value)
-        const at = twin.findIndex((entry) => compareBytes(entry.key, written) === 0)
-        if (at >= 0) twin.splice(at, 1)
-        twin.push({ key: written, value })
+        const at = reference.findIndex((entry) => compareBytes(entry.key, written) === 0)
+        if (at >= 0) reference.splice(at, 1)
+        reference.push({ key: written, value })
         const [start, end] = [anyKey(), anyKey()]
-        const expected = twin
+        const expected = reference
           .filter(
             (entry) => compareBytes(entry.key, start) >= 0 && (end.length === 0 || compareBytes(entry.key, end) < 0),
           )
@@ -106,7 +107,9 @@ describe('a buffer of mutations', () => {
         expect(found.map((entry) => [...entry.key])).toEqual(expected.map((entry) => [...entry.key]))
         expect(found.map((entry) => buffer.read(entry.key))).toEqual(expected.map((entry) => entry.value ?? 'deleted'))
       }
-      expect(buffer.bytes).toBe(twin.reduce((sum, entry) => sum + entry.key.length + (entry.value?.length ?? 0), 0))
+      expect(buffer.bytes).toBe(
+        reference.reduce((sum, entry) => sum + entry.key.length + (entry.value?.length ?? 0), 0),
+      )
     })
   })
 })

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import { ask } from './ask.ts'
+import { apiFetch } from './api-fetch.ts'
 
 /** The latest result of a polled request. */
 export interface Polled<T> {
@@ -11,14 +11,14 @@ export interface Polled<T> {
   readonly error: string | undefined
 }
 
-const nothingYet = { value: undefined, at: undefined, error: undefined }
+const initialState = { value: undefined, at: undefined, error: undefined }
 
 /**
  * Polls JSON from a path under `/dashboard/api/`, waiting `pollIntervalMs` after each response. Pauses while the page
  * is hidden. Does nothing if `path` is undefined.
  */
-export function usePolled<T>(path: string | undefined, everyMs = 5000): Polled<T> {
-  return usePolling(path, (signal) => readJson<T>(path!, signal), everyMs)
+export function usePolled<T>(path: string | undefined, pollIntervalMs = 5000): Polled<T> {
+  return usePolling(path, (signal) => readJson<T>(path!, signal), pollIntervalMs)
 }
 
 /**
@@ -28,15 +28,15 @@ export function usePolled<T>(path: string | undefined, everyMs = 5000): Polled<T
 export function usePolling<T>(
   name: string | undefined,
   read: (signal: AbortSignal) => Promise<T>,
-  everyMs = 5000,
+  pollIntervalMs = 5000,
 ): Polled<T> {
-  const [polled, setPolled] = useState<Polled<T>>(nothingYet)
+  const [polled, setPolled] = useState<Polled<T>>(initialState)
   useEffect(() => {
-    setPolled(nothingYet)
+    setPolled(initialState)
     if (name === undefined) return undefined
     const end = new AbortController()
     let timer: ReturnType<typeof setTimeout> | undefined
-    const ask = async () => {
+    const poll = async () => {
       try {
         const value = await read(end.signal)
         if (end.signal.aborted) return
@@ -45,24 +45,24 @@ export function usePolling<T>(
         if (end.signal.aborted) return
         setPolled((before) => ({ ...before, error: error instanceof Error ? error.message : String(error) }))
       }
-      if (!document.hidden) timer = setTimeout(ask, everyMs)
+      if (!document.hidden) timer = setTimeout(poll, pollIntervalMs)
     }
     const onShown = () => {
       clearTimeout(timer)
-      if (!document.hidden) void ask()
+      if (!document.hidden) void poll()
     }
     document.addEventListener('visibilitychange', onShown)
-    void ask()
+    void poll()
     return () => {
       end.abort()
       clearTimeout(timer)
       document.removeEventListener('visibilitychange', onShown)
     }
-  }, [name, everyMs])
+  }, [name, pollIntervalMs])
   return polled
 }
 
 /** Fetches JSON from a path under `/dashboard/api/`. @throws like `apiFetch` */
 export async function readJson<T>(path: string, signal?: AbortSignal): Promise<T> {
-  return (await (await ask(path, signal)).json()) as T
+  return (await (await apiFetch(path, signal)).json()) as T
 }

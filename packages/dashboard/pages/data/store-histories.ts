@@ -8,8 +8,8 @@ export interface StoreHistory {
   readonly report: HistoryReport | undefined
   readonly error: string | undefined
   /** When the request was sent and the response received, by the browser's clock. */
-  readonly askedMs: number
-  readonly answeredMs: number
+  readonly requestedAtMs: number
+  readonly respondedAtMs: number
 }
 
 /** The sampling interval of the history. */
@@ -38,14 +38,14 @@ export function useStoreHistories(
 }
 
 async function readHistory(storeId: number, query: string, signal: AbortSignal): Promise<StoreHistory> {
-  const askedMs = Date.now()
+  const requestedAtMs = Date.now()
   try {
     const report = await readJson<HistoryReport>(`stores/${storeId}/history?${query}`, signal)
-    return { storeId, report, error: undefined, askedMs, answeredMs: Date.now() }
+    return { storeId, report, error: undefined, requestedAtMs, respondedAtMs: Date.now() }
   } catch (error) {
     // The request was canceled.
     if (signal.aborted) throw error
     const reason = error instanceof Error ? error.message : String(error)
-    return { storeId, report: undefined, error: reason, askedMs, answeredMs: Date.now() }
+    return { storeId, report: undefined, error: reason, requestedAtMs, respondedAtMs: Date.now() }
   }
 }

@@ -1,65 +1,69 @@
 import { useMemo } from 'preact/hooks'
 import type { Polled } from '../data/polled.ts'
-import { type StoreAnswer, useStoreAnswers } from '../data/store-answers.ts'
-import { addressValue, addressWith } from '../shell/address.ts'
+import { type StoreResponse, useStoreResponses } from '../data/store-responses.ts'
 import { Link } from '../shell/link.tsx'
 import type { Page } from '../shell/page.ts'
-import { bytesText } from '../ui/amount.ts'
+import { urlParam, urlWith } from '../shell/url-state.ts'
+import { formatBytes } from '../ui/number-format.ts'
 import { Panel } from '../ui/panel.tsx'
 import { ProfileLink } from '../ui/profile-link.tsx'
-import { SilentStores } from '../ui/silent-stores.tsx'
 import { Table } from '../ui/table.tsx'
-import { momentText } from '../ui/time-words.ts'
-import { type Flow, flowCurves, level0FilesOf, pendingBytesOf } from './flow-curve.ts'
-import { limitText } from './flow-words.ts'
-import { StepCurve } from './step-curve.tsx'
+import { formatTime } from '../ui/time-format.ts'
+import { UnreachableStores } from '../ui/unreachable-stores.tsx'
+import { formatLimit } from './flow-format.ts'
+import { type Flow, level0FilesOf, pendingBytesOf, toFlowSeries } from './flow-series.ts'
+import { StepChart } from './step-chart.tsx'
 
-type AllFlows = Polled<readonly StoreAnswer<Flow>[]>
+type AllFlows = Polled<readonly StoreResponse<Flow>[]>
 
 const maxShownCount = 200
 
 export const flowControlPage: Page = { name: 'flow-control', title: 'Flow control', Content: FlowControl }
 
 function FlowControl() {
-  const flows: AllFlows = useStoreAnswers<Flow>('flow-control')
+  const flows: AllFlows = useStoreResponses<Flow>('flow-control')
   const known = flows.value?.filter(({ value }) => value !== undefined) ?? []
-  const chosen = known.find(({ storeId }) => String(storeId) === addressValue('store')) ?? known[0]
+  const selected = known.find(({ storeId }) => String(storeId) === urlParam('store')) ?? known[0]
   return (
     <>
-      <Stores flows={flows} chosenId={chosen?.storeId} />
-      {chosen?.value !== undefined && (
+      <Stores flows={flows} selectedId={selected?.storeId} />
+      {selected?.value !== undefined && (
         <>
-          <Curves flow={chosen.value} storeId={chosen.storeId} at={flows.at!} />
-          <Steps flow={chosen.value} storeId={chosen.storeId} />
+          <FlowCharts flow={selected.value} storeId={selected.storeId} at={flows.at!} />
+          <Steps flow={selected.value} storeId={selected.storeId} />
         </>
       )}
     </>
   )
 }
 
-function Stores({ flows, chosenId }: { readonly flows: AllFlows; readonly chosenId: number | undefined }) {
+function Stores({ flows, selectedId }: { readonly flows: AllFlows; readonly selectedId: number | undefined }) {
   return (
     <Panel title="Current write limits" data={flows}>
-      {(answers) => (
+      {(responses) => (
         <>
-          <SilentStores answers={answers} />
+          <UnreachableStores responses={responses} />
           <Table
-            caption='Write limit and compaction backlog per store'
+            caption="Write limit and compaction backlog per store"
             columns={[
               {
                 title: 'Store',
                 cell: ({ storeId }) => (
-                  <Link to={addressWith({ store: storeId })} isCurrent={storeId === chosenId}>
+                  <Link to={urlWith({ store: storeId })} isCurrent={storeId === selectedId}>
                     Store {storeId}
                   </Link>
                 ),
               },
-              { title: 'Limit', cell: ({ flow }) => limitText(flow) },
+              { title: 'Limit', cell: ({ flow }) => formatLimit(flow) },
               { title: 'Policy', cell: ({ flow }) => flow.policy ?? 'off' },
-              { title: 'Pending compaction bytes', cell: ({ flow }) => bytesText(pendingBytesOf(flow.debts)), isNumber: true },
-              { title: 'L0 files', cell: ({ flow }) => level0FilesOf(flow.debts), isNumber: true },
+              {
+                title: 'Pending compaction bytes',
+                cell: ({ flow }) => formatBytes(pendingBytesOf(flow.backlogs)),
+                isNumber: true,
+              },
+              { title: 'L0 files', cell: ({ flow }) => level0FilesOf(flow.backlogs), isNumber: true },
             ]}
-            rows={answers.flatMap(({ storeId, value }) => (value === undefined ? [] : [{ storeId, flow: value }]))}
+            rows={responses.flatMap(({ storeId, value }) => (value === undefined ? [] : [{ storeId, flow: value }]))}
             keyOf={({ storeId }) => storeId}
             empty="No store responded."
           />
@@ -75,40 +79,38 @@ interface StoreFlow {
 }
 
 /** @param at when `flow` was received, in Unix milliseconds */
-function Curves({ flow, storeId, at }: StoreFlow & { readonly at: number }) {
-  const { times, bytesPerSecond, pendingBytes, level0Files } = useMemo(() => flowCurves(flow, at), [flow, at])
+function FlowCharts({ flow, storeId, at }: StoreFlow & { readonly at: number }) {
+  const { times, bytesPerSecond, pendingBytes, level0Files } = useMemo(() => toFlowSeries(flow, at), [flow, at])
   if (times.length < 2) return null
   const limits = bytesPerSecond.filter((limit) => limit !== null)
-  const most = (values: readonly number[]) => Math.max(...values)
+  const max = (values: readonly number[]) => Math.max(...values)
   return (
     <section class="panel" aria-label={`Charts of store ${storeId}`}>
       <h2>
-        Store {storeId} since {momentText(times[0]! * 1000)}
+        Store {storeId} since {formatTime(times[0]! * 1000)}
       </h2>
-      <StepCurve
+      <StepChart
         title="Write limit"
         summary={
-          limits.length === 0
-            ? 'There was no limit.'
-            : `The lowest limit was ${bytesText(Math.min(...limits))}/s.`
+          limits.length === 0 ? 'There was no limit.' : `The lowest limit was ${formatBytes(Math.min(...limits))}/s.`
         }
         times={times}
         values={bytesPerSecond}
-        textOf={(value) => `${bytesText(value)}/s`}
+        formatValue={(value) => `${formatBytes(value)}/s`}
       />
-      <StepCurve
+      <StepChart
         title="Pending compaction bytes"
-        summary={`At most ${bytesText(most(pendingBytes))}.`}
+        summary={`At most ${formatBytes(max(pendingBytes))}.`}
         times={times}
         values={pendingBytes}
-        textOf={bytesText}
+        formatValue={formatBytes}
       />
-      <StepCurve
+      <StepChart
         title="L0 files"
-        summary={`At most ${most(level0Files)}.`}
+        summary={`At most ${max(level0Files)}.`}
         times={times}
         values={level0Files}
-        textOf={String}
+        formatValue={String}
       />
     </section>
   )
@@ -123,13 +125,13 @@ function Steps({ flow: { steps }, storeId }: StoreFlow) {
     <section class="panel" aria-label={`Flow control events of store ${storeId}`}>
       <h2>Flow control events of store {storeId}</h2>
       <Table
-        caption='Flow control events, newest first'
+        caption="Flow control events, newest first"
         columns={[
-          { title: 'Time', cell: ({ time }) => momentText(Date.parse(time)) },
+          { title: 'Time', cell: ({ time }) => formatTime(Date.parse(time)) },
           { title: 'Action', cell: ({ action }) => action },
           { title: 'Cause', cell: ({ cause }) => cause },
           { title: 'Column family', cell: ({ column_family }) => column_family },
-          { title: 'New limit', cell: limitText },
+          { title: 'New limit', cell: formatLimit },
           {
             title: 'Profile',
             cell: ({ time }) => <ProfileLink storeId={storeId} from={Date.parse(time)} to={Date.parse(time) + 1} />,
@@ -137,7 +139,7 @@ function Steps({ flow: { steps }, storeId }: StoreFlow) {
         ]}
         rows={shown}
         keyOf={({ index }) => index}
-        empty='No flow control events since the store started: writes are not throttled.'
+        empty="No flow control events since the store started: writes are not throttled."
       />
     </section>
   )

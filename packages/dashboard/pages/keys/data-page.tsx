@@ -1,15 +1,15 @@
 import { fromHex, toEscapedText } from '@stratakv/core'
 import { type Polled, usePolled } from '../data/polled.ts'
-import { addressValue, addressWith } from '../shell/address.ts'
 import { Link } from '../shell/link.tsx'
 import type { Page } from '../shell/page.ts'
-import { bytesText } from '../ui/amount.ts'
+import { urlParam, urlWith } from '../shell/url-state.ts'
+import { formatBytes } from '../ui/number-format.ts'
 import { Panel } from '../ui/panel.tsx'
 import { Table } from '../ui/table.tsx'
+import { KeyDetailsPanel } from './key-details.tsx'
 import { KeySearch } from './key-search.tsx'
 import { type KeysView, keysView, listPath } from './keys-view.ts'
-import { OpenedKey } from './opened-key.tsx'
-import { type StoredValue, shortText } from './value-text.ts'
+import { formatPreview, type StoredValue } from './value-format.ts'
 
 /** The response to `GET data/keys`. */
 interface KeyList {
@@ -25,20 +25,20 @@ const refreshMs = 15_000
 export const dataPage: Page = { name: 'data', title: 'Data', Content: Data }
 
 function Data() {
-  const view = keysView(addressValue)
-  const asked = listPath(view)
-  const polled = usePolled<KeyList>('path' in asked ? asked.path : undefined, refreshMs)
+  const view = keysView(urlParam)
+  const request = listPath(view)
+  const polled = usePolled<KeyList>('path' in request ? request.path : undefined, refreshMs)
   // An invalid key is displayed like an error from the node.
-  const keys = 'error' in asked ? { ...polled, value: undefined, error: asked.error } : polled
+  const keys = 'error' in request ? { ...polled, value: undefined, error: request.error } : polled
   return (
     <>
       <section class="panel" aria-label="Search">
         <KeySearch view={view} hasKeyspaces={keys.value?.api_version === 'V2' || view.keyspace !== ''} />
-        <p class="quiet">
+        <p class="muted">
           Escape a binary byte as <code>\x00</code>, and a backslash as <code>\\</code>.
         </p>
       </section>
-      {view.key !== undefined && <OpenedKey view={view} text={view.key} />}
+      {view.key !== undefined && <KeyDetailsPanel view={view} text={view.key} />}
       <Keys keys={keys} view={view} />
     </>
   )
@@ -50,14 +50,14 @@ function Keys({ keys, view }: { readonly keys: Polled<KeyList>; readonly view: K
       {(list) => (
         <>
           <Table
-            caption='Keys with value previews'
+            caption="Keys with value previews"
             columns={[
               {
                 title: 'Key',
                 cell: ({ key }) => {
                   const text = toEscapedText(fromHex(key))
                   return (
-                    <Link to={addressWith({ key: text })} isCurrent={text === view.key}>
+                    <Link to={urlWith({ key: text })} isCurrent={text === view.key}>
                       <span class="key">{text}</span>
                     </Link>
                   )
@@ -65,25 +65,23 @@ function Keys({ keys, view }: { readonly keys: Polled<KeyList>; readonly view: K
               },
               {
                 title: 'Size',
-                cell: ({ value }) => (value === null ? '' : bytesText(value.byte_count)),
+                cell: ({ value }) => (value === null ? '' : formatBytes(value.byte_count)),
                 isNumber: true,
               },
               {
                 title: 'Value',
                 cell: ({ value }) => (
-                  <span class="value-start">{value === null ? 'open the key to see it' : shortText(value)}</span>
+                  <span class="value-start">{value === null ? 'open the key to see it' : formatPreview(value)}</span>
                 ),
               },
             ]}
             rows={list.keys}
             keyOf={({ key }) => key}
-            empty='No matching keys.'
+            empty="No matching keys."
           />
           <p class="key-pages">
-            {view.from !== '' && <Link to={addressWith({ start: undefined })}>First page</Link>}
-            {list.next !== null && (
-              <Link to={addressWith({ start: toEscapedText(fromHex(list.next)) })}>Next page</Link>
-            )}
+            {view.from !== '' && <Link to={urlWith({ start: undefined })}>First page</Link>}
+            {list.next !== null && <Link to={urlWith({ start: toEscapedText(fromHex(list.next)) })}>Next page</Link>}
           </p>
         </>
       )}

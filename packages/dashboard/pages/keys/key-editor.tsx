@@ -1,8 +1,8 @@
 import { fromEscapedText, toHex } from '@stratakv/core'
 import { useState } from 'preact/hooks'
-import { ask } from '../data/ask.ts'
+import { apiFetch } from '../data/api-fetch.ts'
 import { type KeysView, keyPath } from './keys-view.ts'
-import { type StoredValue, valueText } from './value-text.ts'
+import { formatValue, type StoredValue } from './value-format.ts'
 
 interface KeyEditorProps {
   readonly view: KeysView
@@ -15,20 +15,20 @@ interface KeyEditorProps {
  * lose the rest.
  */
 export function KeyEditor({ view, text, value }: KeyEditorProps) {
-  const [news, setNews] = useState<string>()
-  const [isSure, setSure] = useState(false)
-  const isWhole = value === null || value.start.length / 2 === value.byte_count
+  const [status, setStatus] = useState<string>()
+  const [isConfirming, setConfirming] = useState(false)
+  const isComplete = value === null || value.start.length / 2 === value.byte_count
   const target = keyPath(view, text, 'key')
   const change = async (method: 'PUT' | 'DELETE', typed = '') => {
     if ('error' in target) return
     try {
       const body = method === 'PUT' ? JSON.stringify({ value: toHex(fromEscapedText(typed)) }) : undefined
-      await ask(target.path, undefined, { method, ...(body === undefined ? {} : { body }) })
-      setNews(method === 'PUT' ? 'Value saved.' : 'Key deleted.')
+      await apiFetch(target.path, undefined, { method, ...(body === undefined ? {} : { body }) })
+      setStatus(method === 'PUT' ? 'Value saved.' : 'Key deleted.')
     } catch (error) {
-      setNews(error instanceof Error ? error.message : String(error))
+      setStatus(error instanceof Error ? error.message : String(error))
     }
-    setSure(false)
+    setConfirming(false)
   }
   const submit = (event: SubmitEvent) => {
     event.preventDefault()
@@ -38,7 +38,7 @@ export function KeyEditor({ view, text, value }: KeyEditorProps) {
   }
   return (
     <form class="key-editor" onSubmit={submit}>
-      {isWhole && (
+      {isComplete && (
         <>
           <label for="new-value">New value</label>
           <textarea
@@ -46,21 +46,21 @@ export function KeyEditor({ view, text, value }: KeyEditorProps) {
             name="value"
             rows={4}
             spellcheck={false}
-            defaultValue={value === null ? '' : valueText(value, 'text')}
+            defaultValue={value === null ? '' : formatValue(value, 'text')}
           />
           <button type="submit">Save value</button>
         </>
       )}
-      {isSure ? (
+      {isConfirming ? (
         <button type="button" onClick={() => void change('DELETE')}>
           Confirm deletion
         </button>
       ) : (
-        <button type="button" onClick={() => setSure(true)}>
+        <button type="button" onClick={() => setConfirming(true)}>
           Delete key
         </button>
       )}
-      <p role="status">{news}</p>
+      <p role="status">{status}</p>
     </form>
   )
 }

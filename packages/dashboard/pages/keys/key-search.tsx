@@ -1,4 +1,4 @@
-import { changeAddress } from '../shell/address.ts'
+import { updateUrl } from '../shell/url-state.ts'
 import { Field } from '../ui/field.tsx'
 import { type KeysView, modes } from './keys-view.ts'
 
@@ -14,7 +14,7 @@ export function KeySearch({ view, hasKeyspaces }: KeySearchProps) {
     event.preventDefault()
     const given = new FormData(event.currentTarget as HTMLFormElement)
     const value = (name: string) => (given.get(name) as string | null) || undefined
-    changeAddress({
+    updateUrl({
       mode: value('mode'),
       keyspace: value('keyspace'),
       prefix: value('prefix'),

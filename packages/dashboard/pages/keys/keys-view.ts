@@ -30,25 +30,25 @@ export interface KeysView {
 
 /** Reads the view from the URL parameters. */
 export function keysView(read: (name: string) => string | undefined): KeysView {
-  const named = <T extends string>(name: string, choices: Readonly<Record<T, unknown>>, usual: T): T => {
+  const oneOf = <T extends string>(name: string, choices: Readonly<Record<T, unknown>>, fallback: T): T => {
     const value = read(name)
-    return value !== undefined && Object.hasOwn(choices, value) ? (value as T) : usual
+    return value !== undefined && Object.hasOwn(choices, value) ? (value as T) : fallback
   }
   return {
-    mode: named('mode', modes, 'raw'),
+    mode: oneOf('mode', modes, 'raw'),
     keyspace: read('keyspace') ?? '',
     prefix: read('prefix') ?? '',
     from: read('start') ?? '',
     to: read('end') ?? '',
     key: read('key') || undefined,
-    format: named('format', formats, 'text'),
+    format: oneOf('format', formats, 'text'),
   }
 }
 
 /** The request path, or the error if the view contains an invalid key. */
 export type DataPath = { readonly path: string } | { readonly error: string }
 
-const listCount = 50
+const pageSize = 50
 
 /** The path of the list of keys. */
 export function listPath({ mode, keyspace, prefix, from, to }: KeysView): DataPath {
@@ -63,7 +63,7 @@ export function listPath({ mode, keyspace, prefix, from, to }: KeysView): DataPa
       keyspace,
       start: toHex(later),
       end: toHex(isEndFirst ? end : prefixEnd),
-      limit: String(listCount),
+      limit: String(pageSize),
     })
     return `data/keys?${query}`
   })

@@ -1,6 +1,6 @@
 import { fromHex, toEscapedText } from '@stratakv/core'
 import { Link } from '../shell/link.tsx'
-import { momentText, timestampMs } from '../ui/time-words.ts'
+import { formatTime, timestampMs } from '../ui/time-format.ts'
 
 interface LockNoteProps {
   readonly lock: { readonly kind: string; readonly start_ts: string; readonly primary: string }
@@ -16,7 +16,7 @@ const purposes: Readonly<Record<string, string>> = {
 export function LockNote({ lock: { kind, start_ts, primary } }: LockNoteProps) {
   return (
     <p class="failure">
-      Locked since {momentText(timestampMs(start_ts))} by transaction <span class="key">{start_ts}</span>,{' '}
+      Locked since {formatTime(timestampMs(start_ts))} by transaction <span class="key">{start_ts}</span>,{' '}
       {purposes[kind] ?? kind}. The transaction's status is determined by its primary key,{' '}
       <span class="key">{toEscapedText(fromHex(primary))}</span>. See also{' '}
       <Link to="?page=transactions">lock waits</Link>.

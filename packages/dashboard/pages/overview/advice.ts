@@ -1,7 +1,7 @@
 import type { ClusterStatus } from '../../src/cluster-status.ts'
 import type { HistoryReport } from '../../src/history-report.ts'
-import type { StoreAnswer } from '../data/store-answers.ts'
 import type { StoreHistory } from '../data/store-histories.ts'
+import type { StoreResponse } from '../data/store-responses.ts'
 import type { StoredProfile } from '../profiles/stored-profile.ts'
 
 /** A health finding for the operator, with a recommended action. */
@@ -9,7 +9,7 @@ export interface Advice {
   /** `danger`: clients or data are affected. `warning`: they will be. `note`: temporary or intentional. */
   readonly severity: 'danger' | 'warning' | 'note'
   /** Describes the finding. */
-  readonly says: string
+  readonly message: string
   /** The recommended action. */
   readonly help: string
   /** A related shell command or configuration key. */
@@ -19,10 +19,10 @@ export interface Advice {
 }
 
 /** Greater clock skew makes logs hard to correlate across nodes and distorts key expiry. */
-const maxClockGapMs = 500
+const maxClockSkewMs = 500
 /** Below this free-space ratio, the remaining stores have too little headroom to absorb a lost store. */
-const minFreePart = 0.2
-const freePartAlarming = 0.05
+const lowSpaceRatio = 0.2
+const criticalSpaceRatio = 0.05
 /** An event loop delay above this is noticeable to clients. */
 const maxLoopDelayMs = 100
 /** Brief throttling is normal, so only longer periods are reported. */
@@ -43,11 +43,11 @@ export interface ProfileList {
 export function adviceFor(
   cluster: ClusterStatus | undefined,
   histories: readonly StoreHistory[],
-  profiles: readonly StoreAnswer<ProfileList>[] = [],
+  profiles: readonly StoreResponse<ProfileList>[] = [],
 ): Advice[] {
   const all = [
     ...(cluster === undefined ? [] : [...storeAdvice(cluster), ...regionAdvice(cluster)]),
-    ...histories.flatMap(({ storeId, report }) => (report === undefined ? [] : figureAdvice(storeId, report))),
+    ...histories.flatMap(({ storeId, report }) => (report === undefined ? [] : metricAdvice(storeId, report))),
     ...(cluster === undefined ? [] : statusPortAdvice(cluster, histories)),
     ...clockAdvice(histories),
     ...versionAdvice(histories),
@@ -57,28 +57,28 @@ export function adviceFor(
   return all.sort((one, other) => order.indexOf(one.severity) - order.indexOf(other.severity))
 }
 
-const isSilent = (state: string) => state === 'Disconnected' || state === 'Down'
+const isUnreachable = (state: string) => state === 'Disconnected' || state === 'Down'
 const storeLink = (id: number) => ({ to: `?page=stores&store=${id}`, title: `Store ${id}` })
 
 function storeAdvice({ stores }: ClusterStatus): Advice[] {
   if (stores.length === 0) {
     const help = 'Start a store that points to this PD.'
     return [
-      { severity: 'danger', says: 'No store has joined.', help, tool: 'stratakv server --pd-endpoints HOST:PORT' },
+      { severity: 'danger', message: 'No store has joined.', help, tool: 'stratakv server --pd-endpoints HOST:PORT' },
     ]
   }
   return stores.flatMap((store): Advice[] => {
     const { id, address, state, notes, leader_count } = store
     const link = storeLink(id)
-    if (isSilent(state)) {
+    if (isUnreachable(state)) {
       const lost =
         leader_count === 0
           ? 'Its leaders have moved to other stores.'
-          : `${countOf(leader_count, 'region')} led by it still without a new leader: those keys may be unavailable.`
+          : `${pluralize(leader_count, 'region')} led by it still without a new leader: those keys may be unavailable.`
       return [
         {
           severity: leader_count === 0 ? 'warning' : 'danger',
-          says: `Store ${id} (${address}) is unreachable. ${lost}`,
+          message: `Store ${id} (${address}) is unreachable. ${lost}`,
           help: 'Check its log and restart it. If it is permanently lost, delete it so that its replicas are rebuilt elsewhere.',
           tool: `pd-ctl store delete ${id}`,
           link,
@@ -86,19 +86,21 @@ function storeAdvice({ stores }: ClusterStatus): Advice[] {
       ]
     }
     if (state === 'Offline') {
-      const says = `Store ${id} is being removed. ${countOf(store.region_count, 'region')} still have a replica there.`
-      return [{ severity: 'note', says, help: 'Keep it running until it has none.', tool: 'stratakv pd status', link }]
+      const message = `Store ${id} is being removed. ${pluralize(store.region_count, 'region')} still have a replica there.`
+      return [
+        { severity: 'note', message, help: 'Keep it running until it has none.', tool: 'stratakv pd status', link },
+      ]
     }
     const found: Advice[] = []
     if (notes.includes('drained')) {
-      const says = `Store ${id} is drained for a restart and accepts no leaders.`
+      const message = `Store ${id} is drained for a restart and accepts no leaders.`
       const tool = `stratakv drain ${address} --until-back`
-      found.push({ severity: 'note', says, help: 'The drain ends when the store restarts.', tool, link })
+      found.push({ severity: 'note', message, help: 'The drain ends when the store restarts.', tool, link })
     }
     if (notes.includes('slow')) {
-      const says = `Store ${id} has a slow disk: Raft log writes are delayed.`
+      const message = `Store ${id} has a slow disk: Raft log writes are delayed.`
       const help = 'Check for other processes that use the disk, and for a failing disk.'
-      found.push({ severity: 'warning', says, help, link })
+      found.push({ severity: 'warning', message, help, link })
     }
     return found
   })
@@ -111,32 +113,32 @@ function regionAdvice({ regions, stores }: ClusterStatus): Advice[] {
   if (missing > 0 && stores.length === 1) {
     const help = 'This is fine for testing. Start two more stores to give each region three replicas.'
     const tool = 'stratakv server --pd-endpoints HOST:PORT'
-    found.push({ severity: 'note', says: 'There is only one store, so its data is not replicated.', help, tool })
+    found.push({ severity: 'note', message: 'There is only one store, so its data is not replicated.', help, tool })
   } else if (missing > 0) {
-    const says = `${countOf(missing, 'region')} ${missing === 1 ? 'has' : 'have'} too few replicas.`
+    const message = `${pluralize(missing, 'region')} ${missing === 1 ? 'has' : 'have'} too few replicas.`
     const help = stores.some(({ state }) => state !== 'Up')
       ? 'New replicas are being created on the remaining stores. If there are too few stores, add one.'
       : 'New replicas are being created. If the count does not drop, add a store or lower the replica count.'
-    found.push({ severity: 'warning', says, help, tool: 'replication.max-replicas', link })
+    found.push({ severity: 'warning', message, help, tool: 'replication.max-replicas', link })
   }
   if (down > 0) {
-    const says = `${countOf(down, 'region')} ${down === 1 ? 'has' : 'have'} a down peer.`
+    const message = `${pluralize(down, 'region')} ${down === 1 ? 'has' : 'have'} a down peer.`
     const help = 'Restart the affected store. Otherwise the peer is replaced after a timeout.'
-    found.push({ severity: 'warning', says, help, tool: 'schedule.max-store-down-time', link })
+    found.push({ severity: 'warning', message, help, tool: 'schedule.max-store-down-time', link })
   }
   return found
 }
 
-function figureAdvice(storeId: number, report: HistoryReport): Advice[] {
+function metricAdvice(storeId: number, report: HistoryReport): Advice[] {
   const found: Advice[] = []
-  const newest = (name: string) => newestOf(report, name)
-  const [capacity, available] = [newest('disk_capacity_bytes') ?? 0, newest('disk_available_bytes') ?? 0]
-  const freePart = capacity === 0 ? 1 : available / capacity
+  const latest = (name: string) => latestValue(report, name)
+  const [capacity, available] = [latest('disk_capacity_bytes') ?? 0, latest('disk_available_bytes') ?? 0]
+  const freeRatio = capacity === 0 ? 1 : available / capacity
   const link = storeLink(storeId)
-  if (freePart < minFreePart) {
+  if (freeRatio < lowSpaceRatio) {
     found.push({
-      severity: freePart < freePartAlarming ? 'danger' : 'warning',
-      says: `Store ${storeId} has ${Math.floor(freePart * 100)}% disk space left. Writes are rejected once it reaches the reserved space.`,
+      severity: freeRatio < criticalSpaceRatio ? 'danger' : 'warning',
+      message: `Store ${storeId} has ${Math.floor(freeRatio * 100)}% disk space left. Writes are rejected once it reaches the reserved space.`,
       help: 'Free up disk space, or add a store and data is rebalanced automatically.',
       tool: 'storage.reserve-space',
       link,
@@ -146,34 +148,34 @@ function figureAdvice(storeId: number, report: HistoryReport): Advice[] {
   if (throttledMs >= minThrottledMs) {
     found.push({
       severity: 'warning',
-      says: `Store ${storeId} has been throttling writes for ${Math.floor(throttledMs / 60_000)} minutes, because its disk cannot keep up.`,
+      message: `Store ${storeId} has been throttling writes for ${Math.floor(throttledMs / 60_000)} minutes, because its disk cannot keep up.`,
       help: 'Use a faster disk, more stores or fewer writes.',
       link: { to: '?page=flow-control', title: 'Flow control' },
     })
   }
-  const delayMs = newest('loop_delay_p99_ms') ?? 0
+  const delayMs = latest('loop_delay_p99_ms') ?? 0
   if (delayMs > maxLoopDelayMs) {
     const to = report.unix_ms
     found.push({
       severity: 'warning',
-      says: `Store ${storeId} responds slowly: its event loop is blocked for ${Math.round(delayMs)} ms at a time.`,
+      message: `Store ${storeId} responds slowly: its event loop is blocked for ${Math.round(delayMs)} ms at a time.`,
       help: 'Check its CPU profile for the cause.',
       link: { to: `?page=profiles&node=${storeId}&from=${to - 60_000}&to=${to}`, title: 'Profile' },
     })
   }
-  const failures = Object.keys(report.figures)
+  const failures = Object.keys(report.metrics)
     .filter((name) => name.startsWith('failures:'))
-    .reduce((sum, name) => sum + (newest(name) ?? 0), 0)
+    .reduce((sum, name) => sum + (latest(name) ?? 0), 0)
   if (failures > 0) {
-    const says = `${failures < 1 ? 'Some' : Math.round(failures)} requests ${failures < 1 ? '' : 'per second '}are failing on store ${storeId}.`
-    found.push({ severity: 'warning', says, help: 'See the store log for the cause.', link })
+    const message = `${failures < 1 ? 'Some' : Math.round(failures)} requests ${failures < 1 ? '' : 'per second '}are failing on store ${storeId}.`
+    found.push({ severity: 'warning', message, help: 'See the store log for the cause.', link })
   }
   return found
 }
 
 /** Returns how long writes have been continuously throttled, up to now. */
-function throttledFor({ figures, interval_ms }: HistoryReport): number {
-  const values = (figures.throttled ?? []).filter((value) => value !== null)
+function throttledFor({ metrics, interval_ms }: HistoryReport): number {
+  const values = (metrics.throttled ?? []).filter((value) => value !== null)
   const lastFree = values.lastIndexOf(0)
   return (values.length - 1 - lastFree) * interval_ms
 }
@@ -182,9 +184,9 @@ function statusPortAdvice({ stores }: ClusterStatus, histories: readonly StoreHi
   return histories.flatMap(({ storeId, error }): Advice[] => {
     const isUp = stores.some(({ id, state }) => id === storeId && state === 'Up')
     if (error === undefined || !isUp) return []
-    const says = `Cannot fetch metrics from store ${storeId}: ${error}.`
+    const message = `Cannot fetch metrics from store ${storeId}: ${error}.`
     const help = 'Clients may still reach it. Check that the other stores can reach its status port.'
-    return [{ severity: 'warning', says, help, tool: 'server.status-addr', link: storeLink(storeId) }]
+    return [{ severity: 'warning', message, help, tool: 'server.status-addr', link: storeLink(storeId) }]
   })
 }
 
@@ -192,29 +194,29 @@ function statusPortAdvice({ stores }: ClusterStatus, histories: readonly StoreHi
  * Returns a lower bound of the clock skew between two stores, in milliseconds. Each store reads its clock between the
  * request and the response, so its offset from the browser's clock is known to within the round-trip time.
  */
-export function clockGapMs(one: StoreHistory, other: StoreHistory): number {
+export function clockSkewMs(one: StoreHistory, other: StoreHistory): number {
   if (one.report === undefined || other.report === undefined) return 0
   const [low, high] = offsets(one, one.report)
   const [otherLow, otherHigh] = offsets(other, other.report)
   return Math.max(0, low - otherHigh, otherLow - high)
 }
 
-function offsets({ askedMs, answeredMs }: StoreHistory, { unix_ms }: HistoryReport): [number, number] {
-  return [unix_ms - answeredMs, unix_ms - askedMs]
+function offsets({ requestedAtMs, respondedAtMs }: StoreHistory, { unix_ms }: HistoryReport): [number, number] {
+  return [unix_ms - respondedAtMs, unix_ms - requestedAtMs]
 }
 
 function clockAdvice(histories: readonly StoreHistory[]): Advice[] {
   const pairs = histories.flatMap((one, index) =>
-    histories.slice(index + 1).map((other) => ({ one, other, gapMs: clockGapMs(one, other) })),
+    histories.slice(index + 1).map((other) => ({ one, other, gapMs: clockSkewMs(one, other) })),
   )
   const worst = pairs.sort((left, right) => right.gapMs - left.gapMs)[0]
-  if (worst === undefined || worst.gapMs <= maxClockGapMs) return []
+  if (worst === undefined || worst.gapMs <= maxClockSkewMs) return []
   const gap =
     worst.gapMs < 10_000 ? `${(worst.gapMs / 1000).toFixed(1)} seconds` : `${Math.round(worst.gapMs / 1000)} seconds`
   return [
     {
       severity: 'warning',
-      says: `The clocks of store ${worst.one.storeId} and store ${worst.other.storeId} are ${gap} apart.`,
+      message: `The clocks of store ${worst.one.storeId} and store ${worst.other.storeId} are ${gap} apart.`,
       help: 'Synchronize both with NTP. Otherwise keys with a TTL expire too early or too late.',
       tool: 'timedatectl',
     },
@@ -229,28 +231,28 @@ function versionAdvice(histories: readonly StoreHistory[]): Advice[] {
   if (stores.size < 2) return []
   const versions = [...stores].map(([version, ids]) => `${version} on ${ids.map((id) => `store ${id}`).join(', ')}`)
   const help = 'This is expected during an upgrade. Otherwise install the same version everywhere.'
-  return [{ severity: 'note', says: `Stores run different versions: ${versions.join('; ')}.`, help }]
+  return [{ severity: 'note', message: `Stores run different versions: ${versions.join('; ')}.`, help }]
 }
 
 /** Only the latest profile counts: earlier failures are visible in the profile list and need no action. */
-function profileAdvice(storeId: number, newest: StoredProfile | undefined): Advice[] {
-  if (newest === undefined || newest.state === 'finished') return []
-  const reason = newest.reason === undefined ? '' : `: ${newest.reason}`
+function profileAdvice(storeId: number, latest: StoredProfile | undefined): Advice[] {
+  if (latest === undefined || latest.state === 'finished') return []
+  const reason = latest.reason === undefined ? '' : `: ${latest.reason}`
   const link = { to: '?page=profiles', title: 'Profiles' }
-  if (newest.state === 'skipped') {
+  if (latest.state === 'skipped') {
     const help = 'Profiling resumes automatically when the load drops.'
-    return [{ severity: 'note', says: `Store ${storeId} is too busy to record profiles${reason}.`, help, link }]
+    return [{ severity: 'note', message: `Store ${storeId} is too busy to record profiles${reason}.`, help, link }]
   }
   const help = 'Data is not affected, but there will be no profiles for later diagnosis.'
   const tool = 'continuous-profiling.size-limit'
-  return [{ severity: 'warning', says: `Store ${storeId} cannot save profiles${reason}.`, help, tool, link }]
+  return [{ severity: 'warning', message: `Store ${storeId} cannot save profiles${reason}.`, help, tool, link }]
 }
 
 /** Returns the latest value of a metric, if it is recent. */
-function newestOf({ figures }: HistoryReport, name: string): number | undefined {
-  return figures[name]?.slice(-3).findLast((value) => value !== null) ?? undefined
+function latestValue({ metrics }: HistoryReport, name: string): number | undefined {
+  return metrics[name]?.slice(-3).findLast((value) => value !== null) ?? undefined
 }
 
-function countOf(count: number, noun: string): string {
+function pluralize(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`
 }

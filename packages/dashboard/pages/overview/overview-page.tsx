@@ -1,16 +1,16 @@
 import type { ClusterStatus } from '../../src/cluster-status.ts'
-import { CurveChart } from '../curves/curve-chart.tsx'
-import { curveTime, spans } from '../curves/curve-time.ts'
-import { busiestKinds, curvesByKind, failureCurves, storeAt } from '../curves/curves.ts'
-import { StoreCurves } from '../curves/store-curves.tsx'
-import { TimeChoice } from '../curves/time-choice.tsx'
+import { busiestCommands, failureSeries, seriesByCommand, storeAt } from '../charts/series.ts'
+import { StoreCharts } from '../charts/store-charts.tsx'
+import { parseTimeRange, spans } from '../charts/time-range.ts'
+import { TimeRangePicker } from '../charts/time-range-picker.tsx'
+import { TimeSeriesChart } from '../charts/time-series-chart.tsx'
 import { useCluster } from '../data/cluster.ts'
-import { type StoreAnswer, useStoreAnswers } from '../data/store-answers.ts'
 import { type StoreHistory, useStoreHistories } from '../data/store-histories.ts'
-import { addressValue } from '../shell/address.ts'
+import { type StoreResponse, useStoreResponses } from '../data/store-responses.ts'
 import { Link } from '../shell/link.tsx'
 import type { Page } from '../shell/page.ts'
-import { countText, msText } from '../ui/amount.ts'
+import { urlParam } from '../shell/url-state.ts'
+import { formatCount, formatMs } from '../ui/number-format.ts'
 import { Panel } from '../ui/panel.tsx'
 import { type Advice, adviceFor, type ProfileList } from './advice.ts'
 
@@ -22,13 +22,13 @@ const minuteMs = 60_000
 const hourMs = 60 * minuteMs
 
 function Overview() {
-  const time = curveTime(addressValue)
+  const time = parseTimeRange(urlParam)
   const cluster = useCluster()
   const storeIds = cluster.value?.stores.map(({ id }) => id) ?? []
   const recent = useStoreHistories(storeIds, adviceMs)
   // Round to the hour, because changing the request would discard the current result.
   const since = Math.floor((Date.now() - adviceMs) / hourMs) * hourMs
-  const profiles = useStoreAnswers<ProfileList>(`profiles?kind=cpu&thread=main&from=${since}`, minuteMs)
+  const profiles = useStoreResponses<ProfileList>(`profiles?kind=cpu&thread=main&from=${since}`, minuteMs)
   const shown = useStoreHistories(storeIds, spans[time.span].ms, time.fixed)
   return (
     <>
@@ -38,9 +38,9 @@ function Overview() {
       <Panel title="Metrics" data={shown}>
         {(histories) => (
           <>
-            <TimeChoice time={time} />
+            <TimeRangePicker time={time} />
             <MissingStores histories={histories} />
-            <OverviewCurves histories={histories} />
+            <OverviewCharts histories={histories} />
           </>
         )}
       </Panel>
@@ -51,28 +51,28 @@ function Overview() {
 interface HealthProps {
   readonly status: ClusterStatus
   readonly histories: readonly StoreHistory[]
-  readonly profiles: readonly StoreAnswer<ProfileList>[]
+  readonly profiles: readonly StoreResponse<ProfileList>[]
 }
 
 function Health({ status, histories, profiles }: HealthProps) {
   const advice = adviceFor(status, histories, profiles)
-  const { stores, regions, moves } = status
-  const moveCount = moves.reduce((sum, { count }) => sum + count, 0)
+  const { stores, regions, operators } = status
+  const operatorCount = operators.reduce((sum, { count }) => sum + count, 0)
   return (
     <>
       {advice.length === 0 ? (
-        <p class="all-well">No issues found.</p>
+        <p class="healthy">No issues found.</p>
       ) : (
         <ul class="advice">
           {advice.map((each) => (
-            <AdviceLine key={each.says} {...each} />
+            <AdviceLine key={each.message} {...each} />
           ))}
         </ul>
       )}
-      <p class="quiet">
+      <p class="muted">
         {stores.length} {stores.length === 1 ? 'store' : 'stores'}, {regions.count}{' '}
-        {regions.count === 1 ? 'region' : 'regions'}, {moveCount === 0 ? 'no' : moveCount}{' '}
-        {moveCount === 1 ? 'operator' : 'operators'} running
+        {regions.count === 1 ? 'region' : 'regions'}, {operatorCount === 0 ? 'no' : operatorCount}{' '}
+        {operatorCount === 1 ? 'operator' : 'operators'} running
       </p>
     </>
   )
@@ -80,11 +80,11 @@ function Health({ status, histories, profiles }: HealthProps) {
 
 const severityTitles = { danger: 'Critical', warning: 'Warning', note: 'Info' }
 
-function AdviceLine({ severity, says, help, tool, link }: Advice) {
+function AdviceLine({ severity, message, help, tool, link }: Advice) {
   return (
     <li class={`advice-${severity}`}>
-      <strong class="advice-severity">{severityTitles[severity]}</strong> {says}{' '}
-      <span class="quiet">
+      <strong class="advice-severity">{severityTitles[severity]}</strong> {message}{' '}
+      <span class="muted">
         {help} {tool && <code>{tool}</code>}
       </span>{' '}
       {link && <Link to={link.to}>{link.title}</Link>}
@@ -94,43 +94,43 @@ function AdviceLine({ severity, says, help, tool, link }: Advice) {
 
 /** Warns that totals exclude unreachable stores, even for times when those were running. */
 function MissingStores({ histories }: { readonly histories: readonly StoreHistory[] }) {
-  const silent = histories.filter(({ error }) => error !== undefined).map(({ storeId }) => storeId)
-  if (silent.length === 0) return null
+  const unreachable = histories.filter(({ error }) => error !== undefined).map(({ storeId }) => storeId)
+  if (unreachable.length === 0) return null
   return (
     <p class="failure">
-      {silent.length === 1 ? 'Store' : 'Stores'} {silent.join(', ')} did not respond, so the charts exclude{' '}
-      {silent.length === 1 ? 'it' : 'them'}.
+      {unreachable.length === 1 ? 'Store' : 'Stores'} {unreachable.join(', ')} did not respond, so the charts exclude{' '}
+      {unreachable.length === 1 ? 'it' : 'them'}.
     </p>
   )
 }
 
-function OverviewCurves({ histories }: { readonly histories: readonly StoreHistory[] }) {
-  const kinds = busiestKinds(histories)
-  const explain = (figure: string) => (timeMs: number) => storeAt(histories, figure, timeMs)
+function OverviewCharts({ histories }: { readonly histories: readonly StoreHistory[] }) {
+  const kinds = busiestCommands(histories)
+  const explain = (metric: string) => (timeMs: number) => storeAt(histories, metric, timeMs)
   return (
-    <div class="curve-charts">
-      <CurveChart
+    <div class="chart-grid">
+      <TimeSeriesChart
         title="Requests per second"
-        set={curvesByKind(histories, kinds, 'rate')}
-        format={countText}
+        set={seriesByCommand(histories, kinds, 'rate')}
+        format={formatCount}
         storeAt={explain('rate:')}
-        empty='No requests in this time range.'
+        empty="No requests in this time range."
       />
-      <CurveChart
+      <TimeSeriesChart
         title="P99 latency"
-        set={curvesByKind(histories, kinds, 'p99_ms')}
-        format={msText}
+        set={seriesByCommand(histories, kinds, 'p99_ms')}
+        format={formatMs}
         storeAt={explain('p99_ms:')}
-        empty='No requests in this time range.'
+        empty="No requests in this time range."
       />
-      <CurveChart
+      <TimeSeriesChart
         title="Failed requests per second"
-        set={failureCurves(histories)}
-        format={countText}
+        set={failureSeries(histories)}
+        format={formatCount}
         storeAt={explain('failures:')}
-        empty='No failed requests.'
+        empty="No failed requests."
       />
-      <StoreCurves histories={histories} />
+      <StoreCharts histories={histories} />
     </div>
   )
 }

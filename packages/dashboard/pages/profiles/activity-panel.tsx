@@ -1,15 +1,15 @@
 import { Panel } from '../ui/panel.tsx'
-import type { ChosenPanelProps } from './flame-panel.tsx'
+import type { ProfilePanelProps } from './flame-panel.tsx'
 import { ProfileControls } from './profile-controls.tsx'
 import { readActivity, useRead } from './profile-data.ts'
 
 /** Shows each store's activity report at the end of the selected time range. */
-export function ActivityPanel({ view, chosen, storeIds, title }: ChosenPanelProps) {
-  const asked = storeIds.filter((id) => chosen.storeId === undefined || chosen.storeId === id)
-  const texts = useRead(JSON.stringify([asked, chosen]), (signal) =>
+export function ActivityPanel({ view, selected, storeIds, title }: ProfilePanelProps) {
+  const selectedIds = storeIds.filter((id) => selected.storeId === undefined || selected.storeId === id)
+  const texts = useRead(JSON.stringify([selectedIds, selected]), (signal) =>
     Promise.all(
-      asked.map(async (storeId) => {
-        const text = await readActivity(storeId, chosen, signal).catch((error: Error) => {
+      selectedIds.map(async (storeId) => {
+        const text = await readActivity(storeId, selected, signal).catch((error: Error) => {
           signal.throwIfAborted()
           return error.message
         })
@@ -21,7 +21,7 @@ export function ActivityPanel({ view, chosen, storeIds, title }: ChosenPanelProp
     <Panel title={title} data={texts}>
       {(stores) => (
         <>
-          <ProfileControls view={view} chosen={chosen} storeIds={storeIds} threads={[]} />
+          <ProfileControls view={view} selected={selected} storeIds={storeIds} threads={[]} />
           {stores.map(({ storeId, text }) => (
             <section key={storeId} aria-label={`Store ${storeId}`}>
               <h3>Store {storeId}</h3>

@@ -1,16 +1,16 @@
 import { useMemo, useState } from 'preact/hooks'
-import { changeAddress } from '../shell/address.ts'
+import { updateUrl } from '../shell/url-state.ts'
 import {
   type FlameBox,
   type FlameNode,
   type FlameStep,
   flameLayout,
-  foundShare,
-  isFound,
+  matchedShare,
+  matchesSearch,
+  rootId,
   steppedTo,
-  wholeId,
 } from './flame-layout.ts'
-import { boxText, boxTitle, shareText, type ValueKind } from './profile-words.ts'
+import { boxTitle, describeBox, formatPercent, type ValueKind } from './profile-format.ts'
 
 interface FlameGraphProps {
   readonly root: FlameNode
@@ -54,40 +54,40 @@ const legends = {
  */
 export function FlameGraph({ root, kind, zoom, search }: FlameGraphProps) {
   const boxes = useMemo(() => flameLayout(root, zoom), [root, zoom])
-  const [chosenId, setChosenId] = useState(wholeId)
-  const [pointedId, setPointedId] = useState<string>()
-  const placeOf = (id: string | undefined) => boxes.findIndex((box) => box.id === id)
+  const [selectedId, setSelectedId] = useState(rootId)
+  const [hoveredId, setHoveredId] = useState<string>()
+  const indexOf = (id: string | undefined) => boxes.findIndex((box) => box.id === id)
   // Zooming or loading new profiles can remove the selected box.
-  const at = Math.max(0, placeOf(chosenId))
-  const shown = boxes[placeOf(pointedId)] ?? boxes[at]!
+  const at = Math.max(0, indexOf(selectedId))
+  const shown = boxes[indexOf(hoveredId)] ?? boxes[at]!
   const zoomTo = (id: string) => {
-    setChosenId(id)
-    changeAddress({ zoom: id === wholeId ? undefined : id })
+    setSelectedId(id)
+    updateUrl({ zoom: id === rootId ? undefined : id })
   }
   const onKeyDown = (event: KeyboardEvent) => {
     const step = steps[event.key]
     if (step !== undefined) {
       const box = boxes[steppedTo(boxes, at, step)]!
-      setChosenId(box.id)
-      setPointedId(undefined)
+      setSelectedId(box.id)
+      setHoveredId(undefined)
       document.getElementById(elementId(box.id))?.scrollIntoView({ block: 'nearest' })
     } else if (event.key === 'Enter') zoomTo(boxes[at]!.id)
-    else if (event.key === 'Escape') zoomTo(wholeId)
+    else if (event.key === 'Escape') zoomTo(rootId)
     else return
     event.preventDefault()
   }
   const idUnder = ({ target }: MouseEvent) => (target as Element).closest<HTMLElement>('[data-box]')?.dataset.box
   // Memoized, so that thousands of elements are not re-rendered when the mouse moves.
   const drawn = useMemo(() => <Boxes boxes={boxes} kind={kind} search={search} />, [boxes, kind, search])
-  const found = useMemo(() => foundShare(root, search), [root, search])
+  const found = useMemo(() => matchedShare(root, search), [root, search])
   return (
     <div class="flame">
       <p class="flame-about">
-        {boxText(kind, shown.node, root)}
+        {describeBox(kind, shown.node, root)}
         {search !== '' && (
-          <span class="quiet">
+          <span class="muted">
             {' '}
-            · “{search}” matches {shareText(found)} of the profile
+            · “{search}” matches {formatPercent(found)} of the profile
           </span>
         )}
       </p>
@@ -100,8 +100,8 @@ export function FlameGraph({ root, kind, zoom, search }: FlameGraphProps) {
         aria-activedescendant={elementId(boxes[at]!.id)}
         style={{ height: `${(boxes.at(-1)!.depth + 1) * rowPixels}px` }}
         onKeyDown={onKeyDown}
-        onPointerOver={(event) => setPointedId(idUnder(event))}
-        onPointerLeave={() => setPointedId(undefined)}
+        onPointerOver={(event) => setHoveredId(idUnder(event))}
+        onPointerLeave={() => setHoveredId(undefined)}
         onClick={(event) => {
           const id = idUnder(event)
           if (id !== undefined) zoomTo(id)
@@ -111,15 +111,15 @@ export function FlameGraph({ root, kind, zoom, search }: FlameGraphProps) {
         <Mark box={boxes[at]!} />
       </div>
       <ul class="flame-legend" aria-label="Legend">
-        {legends[root.totalBefore === undefined ? 'kinds' : 'changes'].map(([look, text]) => (
-          <li key={look} class={`flame-${look}`}>
+        {legends[root.totalBefore === undefined ? 'kinds' : 'changes'].map(([className, text]) => (
+          <li key={className} class={`flame-${className}`}>
             {text}
           </li>
         ))}
       </ul>
-      <p class="quiet" id="flame-keys">
-        Click or press Enter to zoom in, and Esc to reset. Arrow keys move down to callees, up to the caller,
-        and sideways to neighbors.
+      <p class="muted" id="flame-keys">
+        Click or press Enter to zoom in, and Esc to reset. Arrow keys move down to callees, up to the caller, and
+        sideways to neighbors.
       </p>
     </div>
   )
@@ -129,13 +129,13 @@ function elementId(boxId: string): string {
   return `flame-${boxId}`
 }
 
-function placeStyle({ left, width, depth }: FlameBox) {
+function boxStyle({ left, width, depth }: FlameBox) {
   return { left: `${left * 100}%`, width: `${width * 100}%`, top: `${depth * rowPixels}px` }
 }
 
 /** Outlines the box that has the keyboard focus. */
 function Mark({ box }: { readonly box: FlameBox }) {
-  return <div class="flame-mark" role="presentation" style={placeStyle(box)} />
+  return <div class="flame-mark" role="presentation" style={boxStyle(box)} />
 }
 
 interface BoxesProps extends Pick<FlameGraphProps, 'kind' | 'search'> {
@@ -152,11 +152,11 @@ function Boxes({ boxes, kind, search }: BoxesProps) {
           key={box.id}
           id={elementId(box.id)}
           data-box={box.id}
-          class={`flame-box ${lookOf(box.node)} ${isFound(box.node, search) ? 'flame-found' : ''}`}
+          class={`flame-box ${classOf(box.node)} ${matchesSearch(box.node, search) ? 'flame-found' : ''}`}
           role="treeitem"
           aria-level={box.depth + 1}
-          aria-label={boxText(kind, box.node, root)}
-          style={placeStyle(box)}
+          aria-label={describeBox(kind, box.node, root)}
+          style={boxStyle(box)}
         >
           {box.width < minTextWidth ? '' : boxTitle(kind, box.node)}
         </div>
@@ -165,7 +165,7 @@ function Boxes({ boxes, kind, search }: BoxesProps) {
   )
 }
 
-function lookOf({ kind, total, totalBefore, isNoise }: FlameNode): string {
+function classOf({ kind, total, totalBefore, isNoise }: FlameNode): string {
   if (totalBefore === undefined) return `flame-${kind}`
   return isNoise ? 'flame-noise' : total > totalBefore ? 'flame-more' : 'flame-less'
 }

@@ -21,27 +21,27 @@ export interface FlameBox {
 const minWidth = 0.001
 
 /** ID of the root box. */
-export const wholeId = '0'
+export const rootId = '0'
 
 /**
  * Lays out a call tree. Callees are ordered by size, largest on the left.
  *
  * @param zoom ID of the box that gets the full width, with its callers above it; ignored if there is no such box
  */
-export function flameLayout(root: FlameNode, zoom = wholeId): FlameBox[] {
-  const way = wayTo(root, zoom) ?? []
-  const boxes: FlameBox[] = [{ id: wholeId, node: root, depth: 0, left: 0, width: 1, caller: undefined }]
-  for (const { id, node } of way) {
+export function flameLayout(root: FlameNode, zoom = rootId): FlameBox[] {
+  const path = pathTo(root, zoom) ?? []
+  const boxes: FlameBox[] = [{ id: rootId, node: root, depth: 0, left: 0, width: 1, caller: undefined }]
+  for (const { id, node } of path) {
     boxes.push({ id, node, depth: boxes.length, left: 0, width: 1, caller: boxes.length - 1 })
   }
   // Breadth-first: each box appends its callees to the list being iterated.
-  for (let place = boxes.length - 1; place < boxes.length; place++) {
-    const { id, node, depth, left, width } = boxes[place]!
+  for (let index = boxes.length - 1; index < boxes.length; index++) {
+    const { id, node, depth, left, width } = boxes[index]!
     let at = left
     for (const [key, callee] of sortedCallees(node)) {
       const calleeWidth = node.total === 0 ? 0 : (callee.total / node.total) * width
       if (calleeWidth < minWidth) break
-      boxes.push({ id: idOf(id, key), node: callee, depth: depth + 1, left: at, width: calleeWidth, caller: place })
+      boxes.push({ id: idOf(id, key), node: callee, depth: depth + 1, left: at, width: calleeWidth, caller: index })
       at += calleeWidth
     }
   }
@@ -53,11 +53,11 @@ function sortedCallees({ callees }: FlameNode): [string, FlameNode][] {
 }
 
 /** Returns the call path to a box, excluding the root, or `undefined` if there is no box with that ID. */
-function wayTo(node: FlameNode, wanted: string, id = wholeId): { id: string; node: FlameNode }[] | undefined {
+function pathTo(node: FlameNode, wanted: string, id = rootId): { id: string; node: FlameNode }[] | undefined {
   if (id === wanted) return []
   for (const [key, callee] of node.callees) {
     const calleeId = idOf(id, key)
-    const rest = wayTo(callee, wanted, calleeId)
+    const rest = pathTo(callee, wanted, calleeId)
     if (rest !== undefined) return [{ id: calleeId, node: callee }, ...rest]
   }
   return undefined
@@ -88,13 +88,15 @@ export function steppedTo(boxes: readonly FlameBox[], at: number, step: FlameSte
 }
 
 /** Whether a function's name or file contains the search string, ignoring case. */
-export function isFound({ name, file }: Pick<StackNode, 'name' | 'file'>, search: string): boolean {
+export function matchesSearch({ name, file }: Pick<StackNode, 'name' | 'file'>, search: string): boolean {
   return search !== '' && `${name} ${file}`.toLowerCase().includes(search.toLowerCase())
 }
 
 /** Returns the fraction of a profile whose stacks contain a matching function. */
-export function foundShare(root: StackNode, search: string): number {
+export function matchedShare(root: StackNode, search: string): number {
   const sum = (node: StackNode): number =>
-    isFound(node, search) ? node.total : Array.from(node.callees.values(), sum).reduce((all, each) => all + each, 0)
+    matchesSearch(node, search)
+      ? node.total
+      : Array.from(node.callees.values(), sum).reduce((all, each) => all + each, 0)
   return search === '' || root.total === 0 ? 0 : sum(root) / root.total
 }

@@ -1,19 +1,19 @@
 import { useState } from 'preact/hooks'
-import { changeAddress } from '../shell/address.ts'
+import { updateUrl } from '../shell/url-state.ts'
 import { Field } from '../ui/field.tsx'
 import { Panel } from '../ui/panel.tsx'
 import { FlameGraph } from './flame-graph.tsx'
 import { FunctionTable } from './function-table.tsx'
-import type { FileForm, ProfileAnswer } from './profile-analysis.ts'
+import type { ExportFormat, ProfileReport } from './profile-analysis.ts'
 import { ProfileControls } from './profile-controls.tsx'
 import { readProfiles, useRead } from './profile-data.ts'
-import { comparedProfiles, type ProfileChoice, type ProfileView } from './profile-view.ts'
-import type { ValueKind } from './profile-words.ts'
-import { askWorker, fileFromWorker } from './worker-client.ts'
+import type { ValueKind } from './profile-format.ts'
+import { comparedProfiles, type ProfileSelection, type ProfileView } from './profile-view.ts'
+import { analyzeInWorker, fileFromWorker } from './worker-client.ts'
 
-export interface ChosenPanelProps {
+export interface ProfilePanelProps {
   readonly view: ProfileView
-  readonly chosen: ProfileChoice
+  readonly selected: ProfileSelection
   /** All stores of the cluster. */
   readonly storeIds: readonly number[]
   readonly title: string
@@ -21,44 +21,54 @@ export interface ChosenPanelProps {
 
 interface ShownProfiles {
   /** Undefined if the selected time range has no profiles. */
-  readonly answer: ProfileAnswer | undefined
+  readonly report: ProfileReport | undefined
   readonly threads: readonly string[]
   readonly problems: readonly string[]
 }
 
 /** Shows the selected profiles as a flame graph and a function table, optionally compared with other profiles. */
-export function FlamePanel({ view, kind, chosen, storeIds, title }: ChosenPanelProps & { readonly kind: ValueKind }) {
+export function FlamePanel({
+  view,
+  kind,
+  selected,
+  storeIds,
+  title,
+}: ProfilePanelProps & { readonly kind: ValueKind }) {
   const { thread, search, zoom } = view
-  const compared = comparedProfiles(view, chosen)
-  const idsOf = ({ storeId, isWithout }: ProfileChoice & { readonly isWithout?: boolean }) =>
-    storeIds.filter((id) => storeId === undefined || (id === storeId) !== (isWithout ?? false))
+  const compared = comparedProfiles(view, selected)
+  const idsOf = ({ storeId, isExcluded }: ProfileSelection & { readonly isExcluded?: boolean }) =>
+    storeIds.filter((id) => storeId === undefined || (id === storeId) !== (isExcluded ?? false))
   const shown = useRead(
-    JSON.stringify([kind, thread, storeIds, chosen, compared]),
+    JSON.stringify([kind, thread, storeIds, selected, compared]),
     async (signal): Promise<ShownProfiles> => {
       const [found, before] = await Promise.all([
-        readProfiles(chosen, { storeIds: idsOf(chosen), kind, thread }, signal),
+        readProfiles(selected, { storeIds: idsOf(selected), kind, thread }, signal),
         compared && readProfiles(compared, { storeIds: idsOf(compared), kind, thread }, signal),
       ])
       const problems = [...found.problems, ...(before?.problems ?? [])]
-      if (found.stores.length === 0) return { answer: undefined, threads: found.threads, problems }
+      if (found.stores.length === 0) return { report: undefined, threads: found.threads, problems }
       const isCompared = before !== undefined && before.stores.length > 0
       if (before !== undefined && !isCompared) problems.push('There is no profile to compare with')
-      const answer = await askWorker({ kind, stores: found.stores, before: isCompared ? before.stores : undefined })
-      return { answer, threads: found.threads, problems }
+      const report = await analyzeInWorker({
+        kind,
+        stores: found.stores,
+        before: isCompared ? before.stores : undefined,
+      })
+      return { report, threads: found.threads, problems }
     },
   )
   return (
     <Panel title={title} data={shown}>
-      {({ answer, threads, problems }) => (
+      {({ report, threads, problems }) => (
         <>
-          <ProfileControls view={view} chosen={chosen} storeIds={storeIds} threads={threads} />
+          <ProfileControls view={view} selected={selected} storeIds={storeIds} threads={threads} />
           {problems.map((problem) => (
             <p key={problem} class="failure" role="status">
               {problem}
             </p>
           ))}
-          {answer === undefined ? (
-            <p class="quiet">No profile for this time range. Profiles are saved at the end of each minute.</p>
+          {report === undefined ? (
+            <p class="muted">No profile for this time range. Profiles are saved at the end of each minute.</p>
           ) : (
             <div class={`profile ${shown.isReading ? 'profile-old' : ''}`} aria-busy={shown.isReading}>
               <div class="profile-tools">
@@ -67,13 +77,13 @@ export function FlamePanel({ view, kind, chosen, storeIds, title }: ChosenPanelP
                     type="search"
                     value={search}
                     placeholder="function or file"
-                    onInput={({ currentTarget }) => changeAddress({ search: currentTarget.value || undefined }, true)}
+                    onInput={({ currentTarget }) => updateUrl({ search: currentTarget.value || undefined }, true)}
                   />
                 </Field>
-                <Saving title={title} kind={kind} />
+                <ExportButtons title={title} kind={kind} />
               </div>
-              <FlameGraph root={answer.root} kind={kind} zoom={zoom} search={search} />
-              <FunctionTable answer={answer} kind={kind} search={search} />
+              <FlameGraph root={report.root} kind={kind} zoom={zoom} search={search} />
+              <FunctionTable report={report} kind={kind} search={search} />
             </div>
           )}
         </>
@@ -82,17 +92,17 @@ export function FlamePanel({ view, kind, chosen, storeIds, title }: ChosenPanelP
   )
 }
 
-const fileEnds: Readonly<Record<FileForm, string>> = { pprof: 'pb.gz', collapsed: 'txt' }
+const fileExtensions: Readonly<Record<ExportFormat, string>> = { pprof: 'pb.gz', collapsed: 'txt' }
 
 /** Saves the shown profile as a file. */
-function Saving({ title, kind }: { readonly title: string; readonly kind: ValueKind }) {
+function ExportButtons({ title, kind }: { readonly title: string; readonly kind: ValueKind }) {
   const [error, setError] = useState<string>()
-  const save = async (form: FileForm) => {
+  const save = async (format: ExportFormat) => {
     try {
-      const bytes = await fileFromWorker(form)
+      const bytes = await fileFromWorker(format)
       const link = document.createElement('a')
       link.href = URL.createObjectURL(new Blob([bytes as Uint8Array<ArrayBuffer>]))
-      link.download = `${kind} ${title}`.replaceAll(/\W+/g, '-').concat('.', fileEnds[form]).toLowerCase()
+      link.download = `${kind} ${title}`.replaceAll(/\W+/g, '-').concat('.', fileExtensions[format]).toLowerCase()
       link.click()
       URL.revokeObjectURL(link.href)
       setError(undefined)

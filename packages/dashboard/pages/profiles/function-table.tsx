@@ -1,12 +1,12 @@
 import type { ChangedFunction, FunctionTotal } from '@stratakv/profiler/stacks'
 import { useMemo, useState } from 'preact/hooks'
-import { changeAddress } from '../shell/address.ts'
-import { isFound } from './flame-layout.ts'
-import type { ProfileAnswer } from './profile-analysis.ts'
-import { changeText, type ValueKind, valueText } from './profile-words.ts'
+import { updateUrl } from '../shell/url-state.ts'
+import { matchesSearch } from './flame-layout.ts'
+import type { ProfileReport } from './profile-analysis.ts'
+import { formatChange, formatValue, type ValueKind } from './profile-format.ts'
 
 interface FunctionTableProps {
-  readonly answer: ProfileAnswer
+  readonly report: ProfileReport
   readonly kind: ValueKind
   readonly search: string
 }
@@ -36,25 +36,25 @@ const changeColumns: readonly FunctionColumn[] = [
   },
 ]
 
-const rowsAtFirst = 30
+const initialRowCount = 30
 
 /** Lists all functions, aggregated over their callers. Clicking one highlights it in the flame graph. */
-export function FunctionTable({ answer, kind, search }: FunctionTableProps) {
-  const columns = answer.isCompared ? [changeColumns[0]!, changeColumns[1]!, self] : [self, total]
+export function FunctionTable({ report, kind, search }: FunctionTableProps) {
+  const columns = report.isCompared ? [changeColumns[0]!, changeColumns[1]!, self] : [self, total]
   const [sortTitle, setSortTitle] = useState<string>()
-  const [rowCount, setRowCount] = useState(rowsAtFirst)
+  const [rowCount, setRowCount] = useState(initialRowCount)
   const sorted = columns.find(({ title }) => title === sortTitle) ?? columns[0]!
   const rows = useMemo(() => {
-    const found = answer.functions.filter((row) => search === '' || isFound(row, search))
+    const found = report.functions.filter((row) => search === '' || matchesSearch(row, search))
     // Sort noise last, so that real changes come first.
     const weight = (row: FunctionTotal) => (sorted.isNoise?.(row) ? Number.NEGATIVE_INFINITY : sorted.value(row))
     return found.toSorted((left, right) => weight(right) - weight(left) || sorted.value(right) - sorted.value(left))
-  }, [answer, search, sorted])
+  }, [report, search, sorted])
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users must be able to scroll it
     <section class="scroll functions" aria-label="Functions" tabIndex={0}>
       <table>
-        <caption class="unseen">Cost per function</caption>
+        <caption class="visually-hidden">Cost per function</caption>
         <thead>
           <tr>
             <th scope="col">Function</th>
@@ -75,16 +75,16 @@ export function FunctionTable({ answer, kind, search }: FunctionTableProps) {
                 <button
                   type="button"
                   class="functions-name"
-                  onClick={() => changeAddress({ search: search === row.name ? undefined : row.name, zoom: undefined })}
+                  onClick={() => updateUrl({ search: search === row.name ? undefined : row.name, zoom: undefined })}
                 >
                   {row.name}
                 </button>
-                <small class="quiet">{row.file}</small>
+                <small class="muted">{row.file}</small>
               </th>
               {columns.map(({ title, value, isNoise }) => (
                 <td key={title} class={`number ${isNoise?.(row) ? 'functions-noise' : ''}`}>
-                  {isNoise === undefined ? valueText(kind, value(row)) : changeText(kind, value(row))}
-                  {isNoise?.(row) && <span class="unseen"> (noise)</span>}
+                  {isNoise === undefined ? formatValue(kind, value(row)) : formatChange(kind, value(row))}
+                  {isNoise?.(row) && <span class="visually-hidden"> (noise)</span>}
                 </td>
               ))}
             </tr>
@@ -96,7 +96,7 @@ export function FunctionTable({ answer, kind, search }: FunctionTableProps) {
           Show more
         </button>
       )}
-      {rows.length === 0 && <p class="quiet">No matching functions.</p>}
+      {rows.length === 0 && <p class="muted">No matching functions.</p>}
     </section>
   )
 }

@@ -19,7 +19,7 @@ import {
 /** The encoded profiles of one store. */
 export type StoreProfiles = readonly Uint8Array[]
 
-export interface ProfileQuestion {
+export interface AnalysisRequest {
   readonly kind: 'cpu' | 'heap'
   /** At least one store with at least one profile. */
   readonly stores: readonly StoreProfiles[]
@@ -31,41 +31,41 @@ export interface ProfileQuestion {
  * Aggregated profiles. Values are per-store averages of CPU cores in use (`cpu`) or bytes in use (`heap`), so that
  * different time ranges and store counts are comparable.
  */
-export type ProfileAnswer =
+export type ProfileReport =
   | { readonly isCompared: false; readonly root: StackNode; readonly functions: readonly FunctionTotal[] }
   | { readonly isCompared: true; readonly root: ChangedNode; readonly functions: readonly ChangedFunction[] }
 
 /** A report, and the merged profile for export. */
 export interface ProfileAnalysis {
-  readonly answer: ProfileAnswer
+  readonly report: ProfileReport
   readonly merged: Profile
 }
 
 const valueTypes = { cpu: 'cpu', heap: 'inuse_space' } as const
 
 /** Decodes, merges and optionally compares profiles. */
-export async function analyseProfiles({ kind, stores, before }: ProfileQuestion): Promise<ProfileAnalysis> {
-  const { merged, tree } = await addUp(kind, stores)
+export async function analyzeProfiles({ kind, stores, before }: AnalysisRequest): Promise<ProfileAnalysis> {
+  const { merged, tree } = await aggregate(kind, stores)
   if (before === undefined) {
-    return { merged, answer: { isCompared: false, root: withoutDust(tree.root), functions: functionTotals(tree) } }
+    return { merged, report: { isCompared: false, root: pruneSmallNodes(tree.root), functions: functionTotals(tree) } }
   }
-  const earlier = await addUp(kind, before)
+  const earlier = await aggregate(kind, before)
   return {
     merged,
-    answer: {
+    report: {
       isCompared: true,
-      root: withoutDust(changedStacks(tree, earlier.tree)),
+      root: pruneSmallNodes(changedStacks(tree, earlier.tree)),
       functions: changedFunctions(tree, earlier.tree),
     },
   }
 }
 
 /** Nodes with a smaller fraction of the profile are pruned. They would be invisible even at 10x zoom. */
-const minPart = 0.0001
+const minFraction = 0.0001
 
 /** Removes the smallest nodes. Multi-hour profiles have so many that transferring them would block the page. */
-function withoutDust<Node extends StackNode>(root: Node): Node {
-  const minTotal = root.total * minPart
+function pruneSmallNodes<Node extends StackNode>(root: Node): Node {
+  const minTotal = root.total * minFraction
   const visit = (node: StackNode): StackNode => ({
     ...node,
     callees: new Map(
@@ -77,8 +77,8 @@ function withoutDust<Node extends StackNode>(root: Node): Node {
   return visit(root) as Node
 }
 
-async function addUp(
-  kind: ProfileQuestion['kind'],
+async function aggregate(
+  kind: AnalysisRequest['kind'],
   stores: readonly StoreProfiles[],
 ): Promise<{ readonly merged: Profile; readonly tree: StackTree }> {
   const perStore: Profile[] = []
@@ -87,8 +87,8 @@ async function addUp(
     const profiles = await Promise.all(files.map(decodeProfile))
     const merged = mergeProfiles(profiles)
     // Heap profiles are snapshots, so they are averaged rather than summed.
-    const momentCount = new Set(profiles.map((profile) => timesOf(profile).unixMs)).size
-    divisor += kind === 'cpu' ? timesOf(merged).durationMs * 1e6 : momentCount
+    const snapshotCount = new Set(profiles.map((profile) => timesOf(profile).unixMs)).size
+    divisor += kind === 'cpu' ? timesOf(merged).durationMs * 1e6 : snapshotCount
     perStore.push(merged)
   }
   const merged = mergeProfiles(perStore)
@@ -96,10 +96,14 @@ async function addUp(
 }
 
 /** A file format for exporting a profile. */
-export type FileForm = 'pprof' | 'collapsed'
+export type ExportFormat = 'pprof' | 'collapsed'
 
 /** Encodes a profile for other tools, as pprof or as collapsed stacks. */
-export async function profileFile(merged: Profile, kind: ProfileQuestion['kind'], form: FileForm): Promise<Uint8Array> {
-  if (form === 'pprof') return encodeProfile(merged)
+export async function profileFile(
+  merged: Profile,
+  kind: AnalysisRequest['kind'],
+  format: ExportFormat,
+): Promise<Uint8Array> {
+  if (format === 'pprof') return encodeProfile(merged)
   return new TextEncoder().encode(collapsedStacks(stackTree(merged, valueTypes[kind])))
 }

@@ -1,8 +1,8 @@
-import { coveringProfiles, momentProfiles } from '@stratakv/profiler/stacks'
+import { coveringProfiles, snapshotProfiles } from '@stratakv/profiler/stacks'
 import { useEffect, useState } from 'preact/hooks'
-import { ask } from '../data/ask.ts'
+import { apiFetch } from '../data/api-fetch.ts'
 import { type Polled, readJson } from '../data/polled.ts'
-import type { ProfileChoice, TimeRange } from './profile-view.ts'
+import type { ProfileSelection, TimeRange } from './profile-view.ts'
 import type { ProfileKind, StoredProfile } from './stored-profile.ts'
 
 /** The profile index entries of one store. */
@@ -18,10 +18,10 @@ interface EntryQuery extends TimeRange {
   readonly thread?: string | undefined
 }
 
-const everyMs = 30_000
+const pollIntervalMs = 30_000
 
 /** Lists the profiles of stores. An unreachable store is included with its error. */
-export function listProfiles(
+function listProfiles(
   storeIds: readonly number[],
   { fromMs, toMs, kind, thread }: EntryQuery,
   signal: AbortSignal,
@@ -42,7 +42,10 @@ export function listProfiles(
 }
 
 /** Polls the index entries of main-thread CPU profiles, which include each store's utilization. */
-export function useBusyStores(storeIds: readonly number[], { fromMs, toMs }: TimeRange): readonly StoreEntries[] {
+export function useMainThreadProfiles(
+  storeIds: readonly number[],
+  { fromMs, toMs }: TimeRange,
+): readonly StoreEntries[] {
   const [stores, setStores] = useState<readonly StoreEntries[]>([])
   const ids = storeIds.join()
   useEffect(() => {
@@ -50,7 +53,7 @@ export function useBusyStores(storeIds: readonly number[], { fromMs, toMs }: Tim
     const read = () =>
       listProfiles(storeIds, { fromMs, toMs, kind: 'cpu', thread: 'main' }, end.signal).then(setStores, () => {})
     void read()
-    const timer = setInterval(() => document.hidden || void read(), everyMs)
+    const timer = setInterval(() => document.hidden || void read(), pollIntervalMs)
     return () => {
       end.abort()
       clearInterval(timer)
@@ -74,22 +77,22 @@ const hourMs = 3_600_000
 
 /** Fetches the selected profiles, with one request per store for the files. @throws the abort reason of `signal` */
 export async function readProfiles(
-  { fromMs, toMs }: ProfileChoice,
+  { fromMs, toMs }: ProfileSelection,
   { storeIds, kind, thread }: { readonly storeIds: readonly number[] } & Pick<EntryQuery, 'kind' | 'thread'>,
   signal: AbortSignal,
 ): Promise<FoundProfiles> {
   const lists = await listProfiles(storeIds, { fromMs: Math.max(0, fromMs - hourMs), toMs, kind }, signal)
   const problems = lists.flatMap(({ storeId, error }) => (error === undefined ? [] : [`Store ${storeId}: ${error}`]))
   const threads = new Set<string>()
-  const choose = kind === 'cpu' ? coveringProfiles : momentProfiles
+  const select = kind === 'cpu' ? coveringProfiles : snapshotProfiles
   const stores = await Promise.all(
     lists.map(async ({ storeId, entries }) => {
-      const chosen = choose(entries, { fromMs, toMs })
-      for (const entry of chosen) threads.add(entry.thread)
-      if (!chosen.some((entry) => entry.thread === (thread ?? entry.thread))) return undefined
+      const selected = select(entries, { fromMs, toMs })
+      for (const entry of selected) threads.add(entry.thread)
+      if (!selected.some((entry) => entry.thread === (thread ?? entry.thread))) return undefined
       const query = new URLSearchParams({ from: `${fromMs}`, to: `${toMs}`, kind, ...(thread && { thread }) })
       try {
-        return filesIn(await readBytes(`stores/${storeId}/profiles/files?${query}`, signal))
+        return splitFiles(await readBytes(`stores/${storeId}/profiles/files?${query}`, signal))
       } catch (error) {
         signal.throwIfAborted()
         problems.push(`Store ${storeId}: ${error instanceof Error ? error.message : String(error)}`)
@@ -105,11 +108,11 @@ export async function readProfiles(
 }
 
 /** Fetches a store's activity report at the end of a time range. Empty if there is none. @throws the store's error */
-export async function readActivity(storeId: number, { toMs }: ProfileChoice, signal: AbortSignal): Promise<string> {
+export async function readActivity(storeId: number, { toMs }: ProfileSelection, signal: AbortSignal): Promise<string> {
   const query = { fromMs: Math.max(0, toMs - hourMs), toMs, kind: 'activity' } as const
   const [{ entries, error } = { entries: [], error: undefined }] = await listProfiles([storeId], query, signal)
   if (error !== undefined) throw new Error(error)
-  const [last] = momentProfiles(entries, { fromMs: toMs - 1, toMs })
+  const [last] = snapshotProfiles(entries, { fromMs: toMs - 1, toMs })
   if (last === undefined) return ''
   const { kind, thread, unixMs, durationMs } = last
   const name = new URLSearchParams({ kind, thread, at: `${unixMs}`, duration: `${durationMs}` })
@@ -117,7 +120,7 @@ export async function readActivity(storeId: number, { toMs }: ProfileChoice, sig
 }
 
 /** Splits concatenated files, each prefixed with a 4-byte length. */
-export function filesIn(bytes: Uint8Array): Uint8Array[] {
+function splitFiles(bytes: Uint8Array): Uint8Array[] {
   const files: Uint8Array[] = []
   const view = new DataView(bytes.buffer, bytes.byteOffset)
   for (let at = 0; at < bytes.length; ) {
@@ -130,7 +133,7 @@ export function filesIn(bytes: Uint8Array): Uint8Array[] {
 }
 
 async function readBytes(path: string, signal: AbortSignal): Promise<Uint8Array> {
-  return new Uint8Array(await (await ask(path, signal)).arrayBuffer())
+  return new Uint8Array(await (await apiFetch(path, signal)).arrayBuffer())
 }
 
 /** Runs `read` whenever `key` changes. The previous value is retained until the next one arrives. */

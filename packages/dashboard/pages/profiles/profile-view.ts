@@ -37,7 +37,7 @@ export interface TimeRange {
 }
 
 /** Selects the profiles to aggregate. */
-export interface ProfileChoice extends TimeRange {
+export interface ProfileSelection extends TimeRange {
   /** `undefined` selects all stores. */
   readonly storeId: number | undefined
 }
@@ -53,9 +53,9 @@ export interface ProfileView {
   /** Default: all threads. */
   readonly thread: string | undefined
   /** A key of `comparisons`, a store such as `store-3`, or `baseline`. */
-  readonly than: string
+  readonly compareWith: string
   /** The selection that was saved for comparison. */
-  readonly kept: ProfileChoice | undefined
+  readonly baseline: ProfileSelection | undefined
   /** Highlights functions whose name or file contains this string. */
   readonly search: string
   /** Layout ID of the box that the flame graph is zoomed to. */
@@ -67,24 +67,27 @@ const newestMs = 10 * minuteMs
 
 /** Reads the view from the URL parameters, ignoring invalid values. */
 export function profileView(read: (name: string) => string | undefined): ProfileView {
-  const named = <T extends string>(name: string, choices: Readonly<Record<T, unknown>>): T | undefined => {
+  const oneOf = <T extends string>(name: string, choices: Readonly<Record<T, unknown>>): T | undefined => {
     const value = read(name)
     return value !== undefined && Object.hasOwn(choices, value) ? (value as T) : undefined
   }
-  const whole = (text: string | undefined) => (/^\d{1,15}$/.test(text ?? '') ? Number(text) : undefined)
-  const time = rangeOf(whole(read('from')), whole(read('to')))
-  const [keptFrom, keptTo, keptStore] = (read('baseline') ?? '').split('-').map(whole)
-  const keptTime = rangeOf(keptFrom, keptTo)
-  const than = read('compareWith') ?? 'none'
-  const isKnown = Object.hasOwn(comparisons, than) || /^store-\d{1,15}$/.test(than) || (than === 'baseline' && keptTime)
+  const integer = (text: string | undefined) => (/^\d{1,15}$/.test(text ?? '') ? Number(text) : undefined)
+  const time = rangeOf(integer(read('from')), integer(read('to')))
+  const [baselineFrom, baselineTo, baselineStore] = (read('baseline') ?? '').split('-').map(integer)
+  const baselineTime = rangeOf(baselineFrom, baselineTo)
+  const compareWith = read('compareWith') ?? 'none'
+  const isKnown =
+    Object.hasOwn(comparisons, compareWith) ||
+    /^store-\d{1,15}$/.test(compareWith) ||
+    (compareWith === 'baseline' && baselineTime)
   return {
-    span: named('span', spans),
+    span: oneOf('span', spans),
     time,
-    storeId: whole(read('node')),
-    kind: named('kind', kinds) ?? 'cpu',
+    storeId: integer(read('node')),
+    kind: oneOf('kind', kinds) ?? 'cpu',
     thread: read('thread') || undefined,
-    than: isKnown ? than : 'none',
-    kept: keptTime && { ...keptTime, storeId: keptStore },
+    compareWith: isKnown ? compareWith : 'none',
+    baseline: baselineTime && { ...baselineTime, storeId: baselineStore },
     search: read('search') ?? '',
     zoom: read('zoom') || undefined,
   }
@@ -97,32 +100,32 @@ function rangeOf(fromMs: number | undefined, toMs: number | undefined): TimeRang
 }
 
 /** Encodes the `baseline` URL parameter, which {@link profileView} parses. */
-export function keptText({ fromMs, toMs, storeId }: ProfileChoice): string {
+export function encodeBaseline({ fromMs, toMs, storeId }: ProfileSelection): string {
   return [fromMs, toMs, ...(storeId === undefined ? [] : [storeId])].join('-')
 }
 
 /** The profiles that a view shows. */
-export function chosenProfiles({ time, storeId }: ProfileView, nowMs: number): ProfileChoice {
+export function selectedProfiles({ time, storeId }: ProfileView, nowMs: number): ProfileSelection {
   const toMs = Math.ceil(nowMs / minuteMs) * minuteMs
   return { ...(time ?? { fromMs: toMs - newestMs, toMs }), storeId }
 }
 
 /** Returns the profiles to compare with, or `undefined` for no comparison. */
 export function comparedProfiles(
-  { than, kept }: ProfileView,
-  chosen: ProfileChoice,
-): (ProfileChoice & { readonly isWithout?: boolean }) | undefined {
-  const { fromMs, toMs, storeId } = chosen
+  { compareWith, baseline }: ProfileView,
+  selected: ProfileSelection,
+): (ProfileSelection & { readonly isExcluded?: boolean }) | undefined {
+  const { fromMs, toMs, storeId } = selected
   const earlier = (ms: number) => ({ fromMs: fromMs - ms, toMs: toMs - ms, storeId })
-  const [, store] = /^store-(\d+)$/.exec(than) ?? []
-  if (store !== undefined) return { ...chosen, storeId: Number(store) }
-  if (than === 'baseline') return kept
-  if (than === 'others') return { ...chosen, isWithout: true }
+  const [, store] = /^store-(\d+)$/.exec(compareWith) ?? []
+  if (store !== undefined) return { ...selected, storeId: Number(store) }
+  if (compareWith === 'baseline') return baseline
+  if (compareWith === 'others') return { ...selected, isExcluded: true }
   // Profiles cover one minute. Shift a shorter range by a full minute, so that it falls in a different profile.
-  if (than === 'before') return earlier(Math.max(minuteMs, toMs - fromMs))
-  if (than === 'hour') return earlier(hourMs)
-  if (than === 'day') return earlier(24 * hourMs)
-  if (than === 'week') return earlier(7 * 24 * hourMs)
+  if (compareWith === 'before') return earlier(Math.max(minuteMs, toMs - fromMs))
+  if (compareWith === 'hour') return earlier(hourMs)
+  if (compareWith === 'day') return earlier(24 * hourMs)
+  if (compareWith === 'week') return earlier(7 * 24 * hourMs)
   return undefined
 }
 

@@ -1,15 +1,15 @@
 import { useEffect, useState } from 'preact/hooks'
 import { type Polled, usePolled } from '../data/polled.ts'
-import { timeText } from '../heat/heat-words.ts'
-import { addressValue } from '../shell/address.ts'
+import { formatTimeRange } from '../key-visualizer/heatmap-format.ts'
 import type { Page } from '../shell/page.ts'
+import { urlParam } from '../shell/url-state.ts'
 import { Panel } from '../ui/panel.tsx'
 import { ActivityPanel } from './activity-panel.tsx'
-import { BusyChart } from './busy-chart.tsx'
 import { FlamePanel } from './flame-panel.tsx'
-import { SpanChoice } from './profile-controls.tsx'
-import { useBusyStores } from './profile-data.ts'
-import { chosenProfiles, croppedRange, type ProfileChoice, profileView, shownRange } from './profile-view.ts'
+import { SpanSelect } from './profile-controls.tsx'
+import { useMainThreadProfiles } from './profile-data.ts'
+import { croppedRange, type ProfileSelection, profileView, selectedProfiles, shownRange } from './profile-view.ts'
+import { UtilizationChart } from './utilization-chart.tsx'
 
 export const profilesPage: Page = { name: 'profiles', title: 'Profiles', Content: Profiles }
 
@@ -21,42 +21,42 @@ interface StoreList {
 const minuteMs = 60_000
 
 function Profiles() {
-  const view = profileView(addressValue)
+  const view = profileView(urlParam)
   const stores = usePolled<StoreList>('pd/stores', minuteMs)
   const nowMs = useMinute()
   const storeIds = (stores.value?.stores ?? [])
     .filter(({ store }) => store.state_name !== 'Tombstone')
     .map(({ store }) => store.id)
     .sort((left, right) => left - right)
-  const asked = shownRange(view, nowMs)
-  const busy = useBusyStores(storeIds, asked)
-  const chosen = chosenProfiles(view, nowMs)
+  const requestedRange = shownRange(view, nowMs)
+  const busy = useMainThreadProfiles(storeIds, requestedRange)
+  const selected = selectedProfiles(view, nowMs)
   const begins = busy.flatMap(({ entries }) => entries.map(({ unixMs }) => unixMs))
-  const firstMs = begins.reduce((first, each) => Math.min(first, each), chosen.fromMs)
-  const range = view.span === undefined ? croppedRange(asked, firstMs) : asked
+  const firstMs = begins.reduce((first, each) => Math.min(first, each), selected.fromMs)
+  const range = view.span === undefined ? croppedRange(requestedRange, firstMs) : requestedRange
   const list: Polled<typeof busy> = { ...stores, value: busy.length === 0 ? undefined : busy }
   return (
     <>
       <Panel title="Store utilization" data={list}>
         {(value) => (
           <>
-            <SpanChoice view={view} />
-            <BusyChart stores={value} range={range} chosen={chosen} />
+            <SpanSelect view={view} />
+            <UtilizationChart stores={value} range={range} selected={selected} />
           </>
         )}
       </Panel>
       {storeIds.length > 0 &&
         (view.kind === 'activity' ? (
-          <ActivityPanel view={view} chosen={chosen} storeIds={storeIds} title={titleOf(chosen)} />
+          <ActivityPanel view={view} selected={selected} storeIds={storeIds} title={titleOf(selected)} />
         ) : (
-          <FlamePanel view={view} kind={view.kind} chosen={chosen} storeIds={storeIds} title={titleOf(chosen)} />
+          <FlamePanel view={view} kind={view.kind} selected={selected} storeIds={storeIds} title={titleOf(selected)} />
         ))}
     </>
   )
 }
 
-function titleOf({ storeId, fromMs, toMs }: ProfileChoice): string {
-  return `${storeId === undefined ? 'All stores' : `Store ${storeId}`}, ${timeText(fromMs, toMs)}`
+function titleOf({ storeId, fromMs, toMs }: ProfileSelection): string {
+  return `${storeId === undefined ? 'All stores' : `Store ${storeId}`}, ${formatTimeRange(fromMs, toMs)}`
 }
 
 /** Returns the current time, updated once per minute, when new profiles appear. */

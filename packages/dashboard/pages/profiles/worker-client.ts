@@ -1,4 +1,4 @@
-import type { FileForm, ProfileAnswer, ProfileQuestion } from './profile-analysis.ts'
+import type { AnalysisRequest, ExportFormat, ProfileReport } from './profile-analysis.ts'
 import type { WorkerResult, WorkerTask } from './profile-worker.ts'
 
 let worker: Worker | undefined
@@ -9,30 +9,30 @@ const waiting = new Map<number, (result: WorkerResult) => void>()
  * Decodes, merges and compares profiles in the worker. The file buffers are transferred to it. @throws the worker's
  * error
  */
-export async function askWorker(question: ProfileQuestion): Promise<ProfileAnswer> {
-  const files = [...question.stores, ...(question.before ?? [])].flat()
-  const { answer } = await send(
-    { question },
+export async function analyzeInWorker(request: AnalysisRequest): Promise<ProfileReport> {
+  const files = [...request.stores, ...(request.before ?? [])].flat()
+  const { report } = await send(
+    { request },
     files.map(({ buffer }) => buffer),
   )
-  return answer!
+  return report!
 }
 
 /** Exports the profiles of the last analysis as one file. @throws the worker's error */
-export async function fileFromWorker(form: FileForm): Promise<Uint8Array> {
-  const { file } = await send({ save: form }, [])
+export async function fileFromWorker(format: ExportFormat): Promise<Uint8Array> {
+  const { file } = await send({ save: format }, [])
   return file!
 }
 
 async function send(
-  task: { readonly question: ProfileQuestion } | { readonly save: FileForm },
-  handedOver: Transferable[],
+  task: { readonly request: AnalysisRequest } | { readonly save: ExportFormat },
+  transferred: Transferable[],
 ): Promise<WorkerResult> {
   worker ??= start()
   const id = ++lastId
   const result = await new Promise<WorkerResult>((resolve) => {
     waiting.set(id, resolve)
-    worker!.postMessage({ id, ...task } satisfies WorkerTask, handedOver)
+    worker!.postMessage({ id, ...task } satisfies WorkerTask, transferred)
   })
   if (result.error !== undefined) throw new Error(result.error)
   return result
@@ -47,8 +47,7 @@ function start(): Worker {
   // The worker script failed to load. The next request tries again.
   started.onerror = () => {
     worker = undefined
-    for (const [id, resolve] of waiting)
-      resolve({ id, error: 'failed to start the profile worker' })
+    for (const [id, resolve] of waiting) resolve({ id, error: 'failed to start the profile worker' })
     waiting.clear()
   }
   return started

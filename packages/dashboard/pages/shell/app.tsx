@@ -1,11 +1,11 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import { shownPage } from './address.ts'
 import { Link } from './link.tsx'
 import { pages } from './pages.ts'
+import { currentPage } from './url-state.ts'
 
 /** The application shell: the navigation menu and the heading of the current page. */
 export function App() {
-  const page = pages.find(({ name }) => name === shownPage.value) ?? pages[0]!
+  const page = pages.find(({ name }) => name === currentPage.value) ?? pages[0]!
   const heading = useRef<HTMLHeadingElement>(null)
   const before = useRef(page)
   useLayoutEffect(() => {

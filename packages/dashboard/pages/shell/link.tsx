@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import { go } from './address.ts'
+import { navigate } from './url-state.ts'
 
 interface LinkProps {
   /** A dashboard URL, such as `?page=stores`. */
@@ -13,7 +13,7 @@ export function Link({ to, isCurrent, children }: LinkProps) {
   const follow = (event: MouseEvent) => {
     if (event.button !== 0 || event.metaKey || event.ctrlKey || event.shiftKey || event.altKey) return
     event.preventDefault()
-    go(to)
+    navigate(to)
   }
   return (
     <a href={to} aria-current={isCurrent ? 'page' : undefined} onClick={follow}>

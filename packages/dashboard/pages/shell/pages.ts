@@ -1,5 +1,5 @@
 import { flowControlPage } from '../flow-control/flow-control-page.tsx'
-import { heatPage } from '../heat/heat-page.tsx'
+import { keyVisualizerPage } from '../key-visualizer/key-visualizer-page.tsx'
 import { dataPage } from '../keys/data-page.tsx'
 import { overviewPage } from '../overview/overview-page.tsx'
 import { profilesPage } from '../profiles/profiles-page.tsx'
@@ -12,7 +12,7 @@ import type { Page } from './page.ts'
 export const pages: readonly Page[] = [
   overviewPage,
   storesPage,
-  heatPage,
+  keyVisualizerPage,
   slowPage,
   profilesPage,
   transactionsPage,

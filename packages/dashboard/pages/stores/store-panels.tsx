@@ -1,14 +1,14 @@
 import type { ClusterStatus } from '../../src/cluster-status.ts'
-import { CurveChart } from '../curves/curve-chart.tsx'
-import { curveTime, spans } from '../curves/curve-time.ts'
-import { busiestKinds, curvesByKind, storeAt } from '../curves/curves.ts'
-import { StoreCurves } from '../curves/store-curves.tsx'
-import { TimeChoice } from '../curves/time-choice.tsx'
+import { busiestCommands, seriesByCommand, storeAt } from '../charts/series.ts'
+import { StoreCharts } from '../charts/store-charts.tsx'
+import { parseTimeRange, spans } from '../charts/time-range.ts'
+import { TimeRangePicker } from '../charts/time-range-picker.tsx'
+import { TimeSeriesChart } from '../charts/time-series-chart.tsx'
 import { type Polled, usePolled } from '../data/polled.ts'
 import { type StoreHistory, useStoreHistories } from '../data/store-histories.ts'
-import { borderText } from '../heat/region-key.ts'
-import { addressValue, changeAddress } from '../shell/address.ts'
-import { countText, msText } from '../ui/amount.ts'
+import { formatBoundary } from '../key-visualizer/region-key.ts'
+import { updateUrl, urlParam } from '../shell/url-state.ts'
+import { formatCount, formatMs } from '../ui/number-format.ts'
 import { Panel } from '../ui/panel.tsx'
 import { Table } from '../ui/table.tsx'
 import { configList } from './config-list.ts'
@@ -39,7 +39,7 @@ export function StorePanels({
   readonly storeId: number
   readonly cluster: Polled<ClusterStatus>
 }) {
-  const time = curveTime(addressValue)
+  const time = parseTimeRange(urlParam)
   const histories = useStoreHistories([storeId], spans[time.span].ms, time.fixed)
   return (
     <>
@@ -48,7 +48,7 @@ export function StorePanels({
           const store = stores.find(({ id }) => id === storeId)
           if (store === undefined) return <p>Store not found.</p>
           const version = histories.value?.[0]?.report?.version
-          const facts = {
+          const details = {
             Address: store.address,
             State: [store.state, ...store.notes].join(', '),
             Uptime: store.uptime.replace(/\.\d+s$/, 's'),
@@ -63,7 +63,7 @@ export function StorePanels({
           }
           return (
             <dl class="facts">
-              {Object.entries(facts).map(([name, value]) => (
+              {Object.entries(details).map(([name, value]) => (
                 <div key={name}>
                   <dt>{name}</dt>
                   <dd>{value}</dd>
@@ -76,8 +76,8 @@ export function StorePanels({
       <Panel title="Metrics" data={histories}>
         {(known) => (
           <>
-            <TimeChoice time={time} />
-            <Figures histories={known} />
+            <TimeRangePicker time={time} />
+            <Metrics histories={known} />
           </>
         )}
       </Panel>
@@ -87,29 +87,29 @@ export function StorePanels({
   )
 }
 
-function Figures({ histories }: { readonly histories: readonly StoreHistory[] }) {
+function Metrics({ histories }: { readonly histories: readonly StoreHistory[] }) {
   const error = histories[0]?.error
   if (error !== undefined) return <p class="failure">The store is unreachable: {error}</p>
-  const kinds = busiestKinds(histories)
-  const explain = (figure: string) => (timeMs: number) => storeAt(histories, figure, timeMs)
+  const kinds = busiestCommands(histories)
+  const explain = (metric: string) => (timeMs: number) => storeAt(histories, metric, timeMs)
   const empty = 'No requests in this time range.'
   return (
-    <div class="curve-charts">
-      <CurveChart
+    <div class="chart-grid">
+      <TimeSeriesChart
         title="Requests per second"
-        set={curvesByKind(histories, kinds, 'rate')}
-        format={countText}
+        set={seriesByCommand(histories, kinds, 'rate')}
+        format={formatCount}
         storeAt={explain('rate:')}
         empty={empty}
       />
-      <CurveChart
+      <TimeSeriesChart
         title="P99 latency"
-        set={curvesByKind(histories, kinds, 'p99_ms')}
-        format={msText}
+        set={seriesByCommand(histories, kinds, 'p99_ms')}
+        format={formatMs}
         storeAt={explain('p99_ms:')}
         empty={empty}
       />
-      <StoreCurves histories={histories} />
+      <StoreCharts histories={histories} />
     </div>
   )
 }
@@ -124,8 +124,8 @@ function Regions({ storeId }: { readonly storeId: number }) {
             caption={`Regions with a replica on store ${storeId}`}
             columns={[
               { title: 'Region', cell: ({ id }) => id },
-              { title: 'Start key', cell: ({ start_key }) => borderText(start_key) },
-              { title: 'End key', cell: ({ end_key }) => borderText(end_key, true) },
+              { title: 'Start key', cell: ({ start_key }) => formatBoundary(start_key) },
+              { title: 'End key', cell: ({ end_key }) => formatBoundary(end_key, true) },
               {
                 title: 'Leader',
                 cell: ({ leader }) => (leader?.store_id === storeId ? 'this store' : (leader?.store_id ?? '–')),
@@ -134,9 +134,9 @@ function Regions({ storeId }: { readonly storeId: number }) {
             ]}
             rows={(list ?? []).slice(0, maxRegions)}
             keyOf={({ id }) => id}
-            empty='No regions.'
+            empty="No regions."
           />
-          {count > maxRegions && <p class="quiet">and {count - maxRegions} more</p>}
+          {count > maxRegions && <p class="muted">and {count - maxRegions} more</p>}
         </>
       )}
     </Panel>
@@ -145,7 +145,7 @@ function Regions({ storeId }: { readonly storeId: number }) {
 
 function Configuration({ storeId }: { readonly storeId: number }) {
   const config = usePolled<unknown>(`stores/${storeId}/config`, 60_000)
-  const search = addressValue('search') ?? ''
+  const search = urlParam('search') ?? ''
   return (
     <Panel title="Configuration" data={config}>
       {(values) => (
@@ -155,7 +155,7 @@ function Configuration({ storeId }: { readonly storeId: number }) {
             <input
               type="search"
               value={search}
-              onInput={({ currentTarget }) => changeAddress({ search: currentTarget.value || undefined }, true)}
+              onInput={({ currentTarget }) => updateUrl({ search: currentTarget.value || undefined }, true)}
             />
           </label>
           <div class="store-config">
@@ -167,7 +167,7 @@ function Configuration({ storeId }: { readonly storeId: number }) {
               ]}
               rows={configList(values, search)}
               keyOf={({ key }) => key}
-              empty='No matching keys or values.'
+              empty="No matching keys or values."
             />
           </div>
         </>

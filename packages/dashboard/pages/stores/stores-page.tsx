@@ -1,14 +1,14 @@
 import type { ClusterStatus, StoreStatus } from '../../src/cluster-status.ts'
 import { useCluster } from '../data/cluster.ts'
 import { usePolled } from '../data/polled.ts'
-import { addressValue } from '../shell/address.ts'
 import { Link } from '../shell/link.tsx'
 import type { Page } from '../shell/page.ts'
+import { urlParam } from '../shell/url-state.ts'
 import { Panel } from '../ui/panel.tsx'
 import { Table } from '../ui/table.tsx'
-import { leftText, regionMove } from './region-move.ts'
+import { formatRemaining, parseOperator } from './operator.ts'
 import { StorePanels } from './store-panels.tsx'
-import { type Place, topologyOf } from './topology.ts'
+import { type TopologyNode, topologyOf } from './topology.ts'
 
 export const storesPage: Page = { name: 'stores', title: 'Stores', Content: Stores }
 
@@ -19,11 +19,11 @@ interface ReplicationConfig {
 }
 
 /** Further operators are only counted. */
-const maxMoves = 50
+const maxOperators = 50
 
 function Stores() {
   const cluster = useCluster()
-  const shownId = addressValue('store')
+  const shownId = urlParam('store')
   if (shownId !== undefined) {
     return (
       <>
@@ -57,7 +57,7 @@ function Stores() {
         )}
       </Panel>
       <Topology stores={cluster.value?.stores ?? []} />
-      <Moves />
+      <Operators />
       <Panel title="Schedulers" data={cluster}>
         {({ schedulers }) => <Schedulers schedulers={schedulers} />}
       </Panel>
@@ -65,8 +65,8 @@ function Stores() {
   )
 }
 
-export function StoreState({ state, notes }: Pick<StoreStatus, 'state' | 'notes'>) {
-  return <span class={state === 'Up' ? '' : 'store-away'}>{[state, ...notes].join(', ')}</span>
+function StoreState({ state, notes }: Pick<StoreStatus, 'state' | 'notes'>) {
+  return <span class={state === 'Up' ? '' : 'store-down'}>{[state, ...notes].join(', ')}</span>
 }
 
 function Topology({ stores }: { readonly stores: readonly StoreStatus[] }) {
@@ -75,12 +75,12 @@ function Topology({ stores }: { readonly stores: readonly StoreStatus[] }) {
     <Panel title="Topology" data={replication}>
       {({ 'location-labels': text = '' }) => {
         const labels = text.split(',').filter(Boolean)
-        if (labels.length > 0) return <PlaceList {...topologyOf(stores, labels)} />
+        if (labels.length > 0) return <TopologyList {...topologyOf(stores, labels)} />
         return (
-          <p class="quiet">
-            No location labels are configured. List them in <code>replication.location-labels</code>, such as zone
-            and host, and set each store's values in <code>server.labels</code>. PD then spreads each region's replicas across
-            failure domains.
+          <p class="muted">
+            No location labels are configured. List them in <code>replication.location-labels</code>, such as zone and
+            host, and set each store's values in <code>server.labels</code>. PD then spreads each region's replicas
+            across failure domains.
           </p>
         )
       }}
@@ -88,19 +88,19 @@ function Topology({ stores }: { readonly stores: readonly StoreStatus[] }) {
   )
 }
 
-function PlaceList({ places, stores }: Place) {
+function TopologyList({ children, stores }: TopologyNode) {
   return (
     <ul class="places">
-      {places.map((place) => (
-        <li key={place.name}>
-          {place.name}
-          <PlaceList {...place} />
+      {children.map((child) => (
+        <li key={child.name}>
+          {child.name}
+          <TopologyList {...child} />
         </li>
       ))}
       {stores.map(({ id, address, leader_count, region_count, ...store }) => (
         <li key={id}>
           <Link to={`?page=stores&store=${id}`}>Store {id}</Link> {address} · <StoreState {...store} /> ·{' '}
-          <span class="quiet">
+          <span class="muted">
             {leader_count} leaders, {region_count} regions
           </span>
         </li>
@@ -109,24 +109,24 @@ function PlaceList({ places, stores }: Place) {
   )
 }
 
-function Moves() {
+function Operators() {
   const operators = usePolled<readonly string[] | null>('pd/operators')
   return (
     <Panel title="Running operators" data={{ ...operators, value: operators.value === null ? [] : operators.value }}>
       {(texts) => (
         <>
           <Table
-            caption='Operators in progress'
+            caption="Operators in progress"
             columns={[
               { title: 'Region', cell: ({ regionId }) => regionId },
               { title: 'Change', cell: ({ change }) => change },
               { title: 'Created by', cell: ({ reason }) => reason },
             ]}
-            rows={texts.slice(0, maxMoves).flatMap((text) => regionMove(text) ?? [])}
+            rows={texts.slice(0, maxOperators).flatMap((text) => parseOperator(text) ?? [])}
             keyOf={({ regionId }) => regionId}
-            empty='No running operators: the cluster is balanced, or scheduling is blocked. See the schedulers below.'
+            empty="No running operators: the cluster is balanced, or scheduling is blocked. See the schedulers below."
           />
-          {texts.length > maxMoves && <p class="quiet">and {texts.length - maxMoves} more</p>}
+          {texts.length > maxOperators && <p class="muted">and {texts.length - maxOperators} more</p>}
         </>
       )}
     </Panel>
@@ -136,21 +136,21 @@ function Moves() {
 function Schedulers({ schedulers }: Pick<ClusterStatus, 'schedulers'>) {
   return (
     <Table
-      caption='PD schedulers'
+      caption="PD schedulers"
       columns={[
         { title: 'Scheduler', cell: ({ name }) => name.replace(/-scheduler$/, '') },
         { title: 'State', cell: ({ status }) => status ?? '–' },
         { title: 'Pending operators', cell: ({ waiting_moves }) => waiting_moves, isNumber: true },
         {
           title: 'Ends in',
-          cell: ({ seconds_left }) => (seconds_left === undefined ? '–' : leftText(seconds_left)),
+          cell: ({ seconds_left }) => (seconds_left === undefined ? '–' : formatRemaining(seconds_left)),
           isNumber: true,
         },
         { title: 'Details', cell: ({ summary }) => summary },
       ]}
       rows={schedulers}
       keyOf={({ name }) => name}
-      empty='No schedulers are enabled.'
+      empty="No schedulers are enabled."
     />
   )
 }

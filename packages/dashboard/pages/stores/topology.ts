@@ -1,27 +1,27 @@
 import type { StoreStatus } from '../../src/cluster-status.ts'
 
 /** A failure domain, such as a zone, with its subdomains, such as racks. */
-export interface Place {
+export interface TopologyNode {
   /** The label and its value, such as `zone a`. Empty for the whole cluster. */
   readonly name: string
-  readonly places: readonly Place[]
+  readonly children: readonly TopologyNode[]
   /** Stores that belong to none of the children. */
   readonly stores: readonly StoreStatus[]
 }
 
 /** Groups stores into a tree by their location labels, broadest first, such as `zone`, `rack`, `host`. */
-export function topologyOf(stores: readonly StoreStatus[], labels: readonly string[], name = ''): Place {
+export function topologyOf(stores: readonly StoreStatus[], labels: readonly string[], name = ''): TopologyNode {
   const [label, ...rest] = labels
-  if (label === undefined) return { name, places: [], stores }
+  if (label === undefined) return { name, children: [], stores }
   const byValue = new Map<string, StoreStatus[]>()
   for (const store of stores) {
     const value = store.labels[label]
     if (value !== undefined) byValue.set(value, [...(byValue.get(value) ?? []), store])
   }
-  const places = [...byValue].sort(([one], [other]) => (one < other ? -1 : 1))
+  const children = [...byValue].sort(([one], [other]) => (one < other ? -1 : 1))
   return {
     name,
-    places: places.map(([value, found]) => topologyOf(found, rest, `${label} ${value}`)),
+    children: children.map(([value, found]) => topologyOf(found, rest, `${label} ${value}`)),
     stores: stores.filter((store) => store.labels[label] === undefined),
   }
 }

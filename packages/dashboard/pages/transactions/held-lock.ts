@@ -1,6 +1,6 @@
 import type { LockReport } from '../../src/locks-report.ts'
 
-const kindTexts = {
+const lockTypeLabels = {
   put: 'put',
   delete: 'delete',
   lock: 'lock',
@@ -8,6 +8,6 @@ const kindTexts = {
 } as const
 
 /** Formats the lock type. */
-export function kindText({ kind, place }: Pick<LockReport, 'kind' | 'place'>): string {
-  return place === 'memory' ? `${kindTexts[kind]} (in memory)` : kindTexts[kind]
+export function formatLockType({ kind, place }: Pick<LockReport, 'kind' | 'place'>): string {
+  return place === 'memory' ? `${lockTypeLabels[kind]} (in memory)` : lockTypeLabels[kind]
 }

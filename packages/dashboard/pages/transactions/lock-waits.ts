@@ -4,7 +4,7 @@ import type { RunningWaitReport } from '../../src/locks-report.ts'
 export interface Blocker {
   readonly startTs: string
   /** Number of transactions that wait for this one, directly or transitively. */
-  readonly behindCount: number
+  readonly blockedCount: number
   readonly maxWaitedMs: number
   /** The distinct keys that others are waiting for. */
   readonly keys: readonly string[]
@@ -15,24 +15,24 @@ export function blockersOf(waits: readonly RunningWaitReport[]): readonly Blocke
   const waitsFor = new Map(waits.map((wait) => [wait.start_ts, wait.waits_for_ts]))
   const groups = new Map<string, RunningWaitReport[]>()
   for (const wait of waits) {
-    const blocker = lastOf(wait.waits_for_ts, waitsFor)
+    const blocker = rootBlockerOf(wait.waits_for_ts, waitsFor)
     groups.set(blocker, [...(groups.get(blocker) ?? []), wait])
   }
   return [...groups]
-    .map(([startTs, behind]) => ({
+    .map(([startTs, blocked]) => ({
       startTs,
-      behindCount: new Set(behind.map(({ start_ts }) => start_ts)).size,
-      maxWaitedMs: Math.max(...behind.map(({ waited_ms }) => waited_ms)),
-      keys: [...new Set(behind.filter((wait) => wait.waits_for_ts === startTs).map(({ key }) => key))],
+      blockedCount: new Set(blocked.map(({ start_ts }) => start_ts)).size,
+      maxWaitedMs: Math.max(...blocked.map(({ waited_ms }) => waited_ms)),
+      keys: [...new Set(blocked.filter((wait) => wait.waits_for_ts === startTs).map(({ key }) => key))],
     }))
-    .sort((one, other) => other.behindCount - one.behindCount || other.maxWaitedMs - one.maxWaitedMs)
+    .sort((one, other) => other.blockedCount - one.blockedCount || other.maxWaitedMs - one.maxWaitedMs)
 }
 
 /**
  * Follows the wait-for edges to a transaction that is not waiting. For a cycle, which is transient, returns its oldest
  * transaction.
  */
-function lastOf(start: string, waitsFor: ReadonlyMap<string, string>): string {
+function rootBlockerOf(start: string, waitsFor: ReadonlyMap<string, string>): string {
   const seen = new Set<string>()
   let at = start
   while (!seen.has(at)) {
@@ -41,6 +41,6 @@ function lastOf(start: string, waitsFor: ReadonlyMap<string, string>): string {
     if (next === undefined) return at
     at = next
   }
-  const circle = [...seen].slice([...seen].indexOf(at))
-  return circle.reduce((one, other) => (BigInt(one) <= BigInt(other) ? one : other))
+  const cycle = [...seen].slice([...seen].indexOf(at))
+  return cycle.reduce((one, other) => (BigInt(one) <= BigInt(other) ? one : other))
 }

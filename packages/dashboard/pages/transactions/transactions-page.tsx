@@ -1,17 +1,17 @@
 import { expiredLocks, type LocksReport } from '../../src/locks-report.ts'
 import type { Polled } from '../data/polled.ts'
-import { entriesOf, type StoreAnswer, useStoreAnswers } from '../data/store-answers.ts'
+import { entriesOf, type StoreResponse, useStoreResponses } from '../data/store-responses.ts'
 import type { Page } from '../shell/page.ts'
 import { Panel } from '../ui/panel.tsx'
 import { ProfileLink } from '../ui/profile-link.tsx'
-import { SilentStores } from '../ui/silent-stores.tsx'
 import { Table } from '../ui/table.tsx'
-import { durationText, momentText, timestampMs } from '../ui/time-words.ts'
-import { kindText } from './held-lock.ts'
+import { formatDuration, formatTime, timestampMs } from '../ui/time-format.ts'
+import { UnreachableStores } from '../ui/unreachable-stores.tsx'
+import { formatLockType } from './held-lock.ts'
 import { blockersOf } from './lock-waits.ts'
 import { LockedKey } from './locked-key.tsx'
 
-type AllLocks = Polled<readonly StoreAnswer<LocksReport>[]>
+type AllLocks = Polled<readonly StoreResponse<LocksReport>[]>
 
 /** More rows would be slow to render and too many to read. */
 const maxShownCount = 200
@@ -19,7 +19,7 @@ const maxShownCount = 200
 export const transactionsPage: Page = { name: 'transactions', title: 'Transactions', Content: Transactions }
 
 function Transactions() {
-  const locks: AllLocks = useStoreAnswers<LocksReport>('locks', 2000)
+  const locks: AllLocks = useStoreResponses<LocksReport>('locks', 2000)
   return (
     <>
       <Blockers locks={locks} />
@@ -33,15 +33,15 @@ function Transactions() {
 function Blockers({ locks }: { readonly locks: AllLocks }) {
   return (
     <Panel title="Blocking transactions" data={locks}>
-      {(answers) => (
+      {(responses) => (
         <>
-          <SilentStores answers={answers} />
+          <UnreachableStores responses={responses} />
           <Table
             caption="Transactions that others wait for"
             columns={[
               { title: 'Transaction', cell: ({ startTs }) => <TransactionName startTs={startTs} /> },
-              { title: 'Blocked transactions', cell: ({ behindCount }) => behindCount, isNumber: true },
-              { title: 'Longest wait', cell: ({ maxWaitedMs }) => durationText(maxWaitedMs), isNumber: true },
+              { title: 'Blocked transactions', cell: ({ blockedCount }) => blockedCount, isNumber: true },
+              { title: 'Longest wait', cell: ({ maxWaitedMs }) => formatDuration(maxWaitedMs), isNumber: true },
               {
                 title: 'Contended keys',
                 cell: ({ keys }) => (
@@ -51,14 +51,14 @@ function Blockers({ locks }: { readonly locks: AllLocks }) {
                         <LockedKey text={key} />
                       </div>
                     ))}
-                    {keys.length > 3 && <span class="quiet">and {keys.length - 3} more</span>}
+                    {keys.length > 3 && <span class="muted">and {keys.length - 3} more</span>}
                   </>
                 ),
               },
             ]}
-            rows={blockersOf(entriesOf(answers, ({ waits }) => waits)).slice(0, maxShownCount)}
+            rows={blockersOf(entriesOf(responses, ({ waits }) => waits)).slice(0, maxShownCount)}
             keyOf={({ startTs }) => startTs}
-            empty='No lock waits.'
+            empty="No lock waits."
           />
         </>
       )}
@@ -69,21 +69,21 @@ function Blockers({ locks }: { readonly locks: AllLocks }) {
 function Waits({ locks }: { readonly locks: AllLocks }) {
   return (
     <Panel title="Lock waits" data={locks}>
-      {(answers) => (
+      {(responses) => (
         <Table
-          caption='Transactions waiting for a lock, longest wait first'
+          caption="Transactions waiting for a lock, longest wait first"
           columns={[
             { title: 'Transaction', cell: ({ start_ts }) => <TransactionName startTs={start_ts} /> },
             { title: 'Waits for', cell: ({ waits_for_ts }) => <TransactionName startTs={waits_for_ts} /> },
             { title: 'Key', cell: ({ key }) => <LockedKey text={key} /> },
-            { title: 'Wait time', cell: ({ waited_ms }) => durationText(waited_ms), isNumber: true },
+            { title: 'Wait time', cell: ({ waited_ms }) => formatDuration(waited_ms), isNumber: true },
             { title: 'Store', cell: ({ storeId }) => storeId, isNumber: true },
           ]}
-          rows={entriesOf(answers, ({ waits }) => waits)
+          rows={entriesOf(responses, ({ waits }) => waits)
             .sort((one, other) => other.waited_ms - one.waited_ms)
             .slice(0, maxShownCount)}
           keyOf={({ storeId, start_ts, key }) => `${storeId} ${start_ts} ${key}`}
-          empty='No lock waits.'
+          empty="No lock waits."
         />
       )}
     </Panel>
@@ -93,14 +93,14 @@ function Waits({ locks }: { readonly locks: AllLocks }) {
 function HeldLocks({ locks }: { readonly locks: AllLocks }) {
   return (
     <Panel title="Locked keys" data={locks}>
-      {(answers) => {
-        const all = entriesOf(answers, (value) => value.locks).sort((one, other) => other.age_ms - one.age_ms)
+      {(responses) => {
+        const all = entriesOf(responses, (value) => value.locks).sort((one, other) => other.age_ms - one.age_ms)
         const expired = expiredLocks(all)
         return (
           <>
-            <p class="quiet">
-              {countText(answers.flatMap(({ value }) => value ?? []))} A lock expires when its transaction has sent no
-              heartbeat within the lock's TTL. The next transaction that needs the key then resolves the lock.
+            <p class="muted">
+              {truncationNote(responses.flatMap(({ value }) => value ?? []))} A lock expires when its transaction has
+              sent no heartbeat within the lock's TTL. The next transaction that needs the key then resolves the lock.
             </p>
             <Table
               caption="Locked keys, oldest transaction first"
@@ -111,20 +111,20 @@ function HeldLocks({ locks }: { readonly locks: AllLocks }) {
                   title: 'Age',
                   cell: (lock) => (
                     <>
-                      {durationText(lock.age_ms)}
+                      {formatDuration(lock.age_ms)}
                       {expired.has(lock) && <div class="expired">expired</div>}
                     </>
                   ),
                   isNumber: true,
                 },
-                { title: 'Type', cell: kindText },
+                { title: 'Type', cell: formatLockType },
                 { title: 'Primary key', cell: ({ primary }) => <LockedKey text={primary} /> },
                 { title: 'Region', cell: ({ region_id }) => region_id, isNumber: true },
                 { title: 'Store', cell: ({ storeId }) => storeId, isNumber: true },
               ]}
               rows={all.slice(0, maxShownCount)}
               keyOf={({ storeId, place, key }) => `${storeId} ${place} ${key}`}
-              empty='No locks.'
+              empty="No locks."
             />
           </>
         )
@@ -134,25 +134,25 @@ function HeldLocks({ locks }: { readonly locks: AllLocks }) {
 }
 
 /** Returns a note with the total number of locks if the table cannot show them all. */
-function countText(stores: readonly LocksReport[]): string {
+function truncationNote(stores: readonly LocksReport[]): string {
   const count = stores.reduce((sum, { lock_count }) => sum + lock_count, 0)
   if (count <= maxShownCount) return ''
-  const more = stores.every(({ is_whole }) => is_whole) ? '' : 'more than '
+  const more = stores.every(({ is_complete }) => is_complete) ? '' : 'more than '
   return `Showing the oldest ${maxShownCount} of ${more}${count} locks.`
 }
 
 function Deadlocks({ locks }: { readonly locks: AllLocks }) {
   return (
     <Panel title="Deadlocks" data={locks}>
-      {(answers) => (
+      {(responses) => (
         <Table
-          caption='Recent deadlocks, newest first'
+          caption="Recent deadlocks, newest first"
           columns={[
-            { title: 'Time', cell: ({ time }) => momentText(Date.parse(time)) },
+            { title: 'Time', cell: ({ time }) => formatTime(Date.parse(time)) },
             {
               title: 'Wait chain',
               cell: ({ chain }) => (
-                <ol class="circle">
+                <ol class="wait-chain">
                   {chain.map(({ start_ts, waits_for_ts, key }) => (
                     <li key={start_ts}>
                       <TransactionName startTs={start_ts} /> waited for <TransactionName startTs={waits_for_ts} /> at{' '}
@@ -170,11 +170,11 @@ function Deadlocks({ locks }: { readonly locks: AllLocks }) {
               ),
             },
           ]}
-          rows={entriesOf(answers, ({ deadlocks }) => deadlocks)
+          rows={entriesOf(responses, ({ deadlocks }) => deadlocks)
             .sort((one, other) => Date.parse(other.time) - Date.parse(one.time))
             .slice(0, maxShownCount)}
           keyOf={({ storeId, time, chain }) => `${storeId} ${time} ${chain[0]?.start_ts}`}
-          empty='No deadlocks since the stores started.'
+          empty="No deadlocks since the stores started."
         />
       )}
     </Panel>
@@ -185,7 +185,7 @@ function Deadlocks({ locks }: { readonly locks: AllLocks }) {
 function TransactionName({ startTs }: { readonly startTs: string }) {
   return (
     <>
-      <span class="key">{startTs}</span> <span class="quiet">({momentText(timestampMs(startTs))})</span>
+      <span class="key">{startTs}</span> <span class="muted">({formatTime(timestampMs(startTs))})</span>
     </>
   )
 }

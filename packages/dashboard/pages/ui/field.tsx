@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import { type AddressChange, changeAddress } from '../shell/address.ts'
+import { type UrlChange, updateUrl } from '../shell/url-state.ts'
 
 /** A form control with a label above it. */
 export function Field({ label, children }: { readonly label: string; readonly children: ComponentChildren }) {
@@ -12,19 +12,19 @@ export function Field({ label, children }: { readonly label: string; readonly ch
   )
 }
 
-interface ChoiceProps {
+interface UrlSelectProps {
   readonly label: string
   readonly value: string
   readonly options: readonly (readonly [value: string, title: string])[]
   /** Maps the selected value to URL changes. */
-  readonly change: (value: string) => AddressChange
+  readonly change: (value: string) => UrlChange
 }
 
 /** A dropdown whose value is stored in the URL. */
-export function Choice({ label, value, options, change }: ChoiceProps) {
+export function UrlSelect({ label, value, options, change }: UrlSelectProps) {
   return (
     <Field label={label}>
-      <select value={value} onChange={({ currentTarget }) => changeAddress(change(currentTarget.value))}>
+      <select value={value} onChange={({ currentTarget }) => updateUrl(change(currentTarget.value))}>
         {options.map(([option, title]) => (
           <option key={option} value={option}>
             {title}
@@ -37,7 +37,7 @@ export function Choice({ label, value, options, change }: ChoiceProps) {
 
 /** Converts a record of titled items to the options of a {@link UrlSelect}. */
 export function titlesOf(
-  things: Readonly<Record<string, { readonly title: string }>>,
+  items: Readonly<Record<string, { readonly title: string }>>,
 ): [value: string, title: string][] {
-  return Object.entries(things).map(([name, { title }]) => [name, title])
+  return Object.entries(items).map(([name, { title }]) => [name, title])
 }

@@ -21,7 +21,7 @@ export function Panel<T>({ title, data: { value, at, error }, children }: PanelP
           {at === undefined ? 'No data' : `No new data since ${new Date(at).toLocaleTimeString()}`}: {error}
         </p>
       )}
-      {value === undefined ? error === undefined && <p class="quiet">Loading…</p> : children(value)}
+      {value === undefined ? error === undefined && <p class="muted">Loading…</p> : children(value)}
     </section>
   )
 }

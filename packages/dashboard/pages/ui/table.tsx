@@ -19,12 +19,12 @@ interface TableProps<Row> {
 
 /** A table whose first column is the row header. On a narrow screen the table scrolls instead of the page. */
 export function Table<Row>({ caption, columns, rows, keyOf, empty }: TableProps<Row>) {
-  if (rows.length === 0) return <p class="quiet">{empty}</p>
+  if (rows.length === 0) return <p class="muted">{empty}</p>
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users must be able to scroll it
     <section class="scroll" aria-label={caption} tabIndex={0}>
       <table>
-        <caption class="unseen">{caption}</caption>
+        <caption class="visually-hidden">{caption}</caption>
         <thead>
           <tr>
             {columns.map(({ title, isNumber }) => (

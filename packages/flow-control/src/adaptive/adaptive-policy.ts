@@ -1,4 +1,4 @@
-import { checkArgument, type Instant, is, type TreeDebt } from '@stratakv/core'
+import { type CompactionBacklog, checkArgument, type Instant, is } from '@stratakv/core'
 import {
   type FlowDecision,
   type FlowObservation,
@@ -11,7 +11,7 @@ import { TreeLoad } from './tree-load.ts'
 
 export interface AdaptiveThresholds {
   /** Throttling starts at this compaction backlog, measured in L0 files. Pending work at deeper levels is included. */
-  readonly beginsAtFiles: number
+  readonly throttleStartFiles: number
   /** The policy lets L0 grow to about this many files. Must be below the engine's write-stop trigger. */
   readonly maxLevel0Files: number
 }
@@ -23,10 +23,10 @@ const minBytesPerSecond = 16 * 1024
  * The limit starts to drop half a file below `maxLevel0Files` and reaches its minimum ratio this many files later, just
  * before the engine would stop writes.
  */
-const brakeFiles = 2
-const minBrakeShare = 0.08
+const slowdownFiles = 2
+const minSlowdownRatio = 0.08
 /** The backlog is small when it is below this fraction of the throttling threshold. */
-const smallDebtShare = 0.75
+const smallBacklogRatio = 0.75
 /** While the backlog stays small, compaction has spare capacity, so the limit grows by this fraction per second. */
 const growthPerSecond = 0.03
 /** A change of the limit by this factor is reported as a step. */
@@ -38,7 +38,7 @@ interface Tree {
 }
 
 const adaptiveThresholdsCheck = is.object<AdaptiveThresholds>({
-  beginsAtFiles: is.nonNegative,
+  throttleStartFiles: is.nonNegative,
   maxLevel0Files: is.nonNegative,
 })
 
@@ -58,7 +58,7 @@ export class AdaptivePolicy implements FlowPolicy {
   #limit = unlimited
   #at: Instant = 0
   /** The client write rate just before throttling began. */
-  #freeBytesPerSecond = 0
+  #unthrottledBytesPerSecond = 0
   /** Multiplier for the limit; above 1 when the backlog has been small for some time. */
   #growth = 1
   #reportedLimit = unlimited
@@ -70,54 +70,59 @@ export class AdaptivePolicy implements FlowPolicy {
 
   observe(observation: FlowObservation): FlowDecision {
     checkArgument('observation', observation, flowObservationCheck)
-    const { debts, now } = observation
+    const { backlogs, now } = observation
     const ms = now - this.#at
     this.#at = now
     this.#demand.observe(observation)
-    for (const [at, debt] of debts.entries()) {
-      const load = this.#loadOf(at, debt)
-      load.observe(observation, debt, this.#limit < unlimited)
+    for (const [at, backlog] of backlogs.entries()) {
+      const load = this.#loadOf(at, backlog)
+      load.observe(observation, backlog, this.#limit < unlimited)
     }
     const before = this.#limit
-    if (this.#isFree) this.#limit = unlimited
+    if (this.#shouldUnthrottle) this.#limit = unlimited
     else {
-      if (before === unlimited) this.#freeBytesPerSecond = this.#demand.bytesPerSecond
-      this.#growth = this.#isDebtBelow(smallDebtShare) ? this.#growth * (1 + (growthPerSecond * ms) / 1000) : 1
+      if (before === unlimited) this.#unthrottledBytesPerSecond = this.#demand.bytesPerSecond
+      this.#growth = this.#isBacklogBelow(smallBacklogRatio) ? this.#growth * (1 + (growthPerSecond * ms) / 1000) : 1
       this.#limit = Math.min(...this.#trees.map((tree) => this.#limitFor(tree)))
     }
-    return { limits: { bytesPerSecond: this.#limit, refusedShare: 0 }, steps: this.#steps(before) }
+    return { limits: { bytesPerSecond: this.#limit, discardRatio: 0 }, steps: this.#steps(before) }
   }
 
-  #loadOf(at: number, { columnFamilies }: TreeDebt): TreeLoad {
+  #loadOf(at: number, { columnFamilies }: CompactionBacklog): TreeLoad {
     this.#trees[at] ??= {
       cf: columnFamilies[0]!,
-      load: new TreeLoad(this.thresholds.beginsAtFiles * smallDebtShare),
+      load: new TreeLoad(this.thresholds.throttleStartFiles * smallBacklogRatio),
     }
     return this.#trees[at].load
   }
 
-  get #isFree(): boolean {
-    if (this.#demand.isNone) return true
-    return this.#limit === unlimited ? this.#isDebtBelow(1) : this.#isDebtBelow(smallDebtShare) && this.#demand.isMet
+  get #shouldUnthrottle(): boolean {
+    if (this.#demand.isIdle) return true
+    return this.#limit === unlimited
+      ? this.#isBacklogBelow(1)
+      : this.#isBacklogBelow(smallBacklogRatio) && this.#demand.isMet
   }
 
-  #isDebtBelow(share: number): boolean {
-    const most = this.thresholds.beginsAtFiles * share
-    return this.#trees.every(({ load }) => Math.max(load.level0Files, load.debtFiles) < most)
+  #isBacklogBelow(share: number): boolean {
+    const limitFiles = this.thresholds.throttleStartFiles * share
+    return this.#trees.every(({ load }) => Math.max(load.level0Files, load.backlogFiles) < limitFiles)
   }
 
   #limitFor({ load }: Tree): number {
-    const { beginsAtFiles, maxLevel0Files } = this.thresholds
+    const { throttleStartFiles, maxLevel0Files } = this.thresholds
     const { drainedBytesPerSecond, filledFiles, lastPeakFiles } = load
     if (drainedBytesPerSecond === undefined) {
       // Until compaction throughput is measured, clients may use the remaining L0 headroom, and are slowed as it
       // shrinks.
-      const room = (maxLevel0Files + 1 - filledFiles) / (maxLevel0Files + 1 - beginsAtFiles)
-      return Math.max(minBytesPerSecond, this.#freeBytesPerSecond * Math.min(1, Math.max(minBrakeShare, room)))
+      const headroom = (maxLevel0Files + 1 - filledFiles) / (maxLevel0Files + 1 - throttleStartFiles)
+      return Math.max(
+        minBytesPerSecond,
+        this.#unthrottledBytesPerSecond * Math.min(1, Math.max(minSlowdownRatio, headroom)),
+      )
     }
     const correction = 1 + (maxLevel0Files - lastPeakFiles) / maxLevel0Files
-    const brake = Math.min(1, Math.max(minBrakeShare, (maxLevel0Files + 1.5 - filledFiles) / brakeFiles))
-    return Math.max(minBytesPerSecond, drainedBytesPerSecond * correction * brake * this.#growth)
+    const slowdown = Math.min(1, Math.max(minSlowdownRatio, (maxLevel0Files + 1.5 - filledFiles) / slowdownFiles))
+    return Math.max(minBytesPerSecond, drainedBytesPerSecond * correction * slowdown * this.#growth)
   }
 
   #steps(before: number): FlowStep[] {
@@ -125,11 +130,11 @@ export class AdaptivePolicy implements FlowPolicy {
     if (change < notableChange && change > 1 / notableChange) return []
     this.#reportedLimit = this.#limit
     const { cf, load } = this.#trees.reduce((worst, tree) =>
-      tree.load.debtFiles > worst.load.debtFiles ? tree : worst,
+      tree.load.backlogFiles > worst.load.backlogFiles ? tree : worst,
     )
-    const debt = `${load.level0Files} files at level 0, compaction backlog equivalent to ${Math.round(load.debtFiles)} files`
-    if (before === unlimited) return [{ action: 'begin', cause: debt, cf }]
-    if (this.#limit < unlimited) return [{ action: change > 1 ? 'faster' : 'slower', cause: debt, cf }]
-    return [{ action: 'end', cause: `write demand is within compaction throughput: ${debt}`, cf }]
+    const backlog = `${load.level0Files} files at level 0, compaction backlog equivalent to ${Math.round(load.backlogFiles)} files`
+    if (before === unlimited) return [{ action: 'begin', cause: backlog, cf }]
+    if (this.#limit < unlimited) return [{ action: change > 1 ? 'faster' : 'slower', cause: backlog, cf }]
+    return [{ action: 'end', cause: `write demand is within compaction throughput: ${backlog}`, cf }]
   }
 }

@@ -3,7 +3,7 @@ import type { FlowObservation } from '../flow-policy.ts'
 
 /** Approximate window of the exponential moving average. */
 const windowMs = 10_000
-const quietMs = 10_000
+const idleMs = 10_000
 
 /** Tracks the client write rate and whether demand exceeds the limit. */
 export class ClientDemand {
@@ -22,12 +22,12 @@ export class ClientDemand {
   }
 
   /** True if no client has written for some time: the store has only followers, or is unused. */
-  get isNone(): boolean {
-    return this.#at !== undefined && this.#at - this.#writtenAt > quietMs
+  get isIdle(): boolean {
+    return this.#at !== undefined && this.#at - this.#writtenAt > idleMs
   }
 
   /** True when no client had to wait for some time. */
   get isMet(): boolean {
-    return this.#at !== undefined && this.#at - this.#limitReachedAt > quietMs
+    return this.#at !== undefined && this.#at - this.#limitReachedAt > idleMs
   }
 }

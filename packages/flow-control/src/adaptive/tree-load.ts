@@ -1,4 +1,4 @@
-import type { Instant, TreeDebt } from '@stratakv/core'
+import type { CompactionBacklog, Instant } from '@stratakv/core'
 import type { FlowObservation } from '../flow-policy.ts'
 
 /** Cumulative counters at the time an L0 compaction finished. */
@@ -15,7 +15,7 @@ const maxWindowMs = 300_000
 /** A shorter measurement is not meaningful. */
 const minBusyMs = 5_000
 /** Compaction throughput is assumed to be at least this fraction of the client write rate. */
-const minTakenShare = 0.7
+const minDrainedRatio = 0.7
 /** A compaction is overdue if the throughput up to now is lower than before by this factor. */
 const overdueFactor = 2
 
@@ -28,7 +28,7 @@ export class TreeLoad {
   /** Files at level 0. */
   level0Files = 0
   /** The compaction backlog, in L0 files. */
-  debtFiles = 0
+  backlogFiles = 0
   /** Peak L0 file count before the last L0 compaction. */
   lastPeakFiles = 0
   readonly #busyFromFiles: number
@@ -45,7 +45,7 @@ export class TreeLoad {
   #uncountedFiles = 0
   #pendingBytes: number | undefined
   #allPendingBytes = 0
-  #forgivenBytes = 0
+  #ignoredBytes = 0
   #at: Instant | undefined
   /** Time during which compaction was saturated. */
   #busyMs = 0
@@ -71,11 +71,11 @@ export class TreeLoad {
   /** `isLimited`: clients are being throttled, so any idle time of compaction counts too. */
   observe(
     { now, chargedBytes, isDeletingRange }: Pick<FlowObservation, 'now' | 'chargedBytes' | 'isDeletingRange'>,
-    { level0Files, pendingCompactionBytes }: TreeDebt,
+    { level0Files, pendingCompactionBytes }: CompactionBacklog,
     isLimited: boolean,
   ): void {
     const pendingBytes = this.#withoutDeletedRanges(pendingCompactionBytes, isDeletingRange)
-    const [filesBefore, debtBefore, pendingBefore] = [this.level0Files, this.debtFiles, this.#pendingBytes]
+    const [filesBefore, backlogBefore, pendingBefore] = [this.level0Files, this.backlogFiles, this.#pendingBytes]
     const ms = now - (this.#at ?? now)
     this.#at = now
     this.level0Files = level0Files
@@ -84,12 +84,12 @@ export class TreeLoad {
     const arrived = level0Files - filesBefore
     if (arrived < 0) this.#uncountedFiles = 0
     else if (arrived > 0 && pendingBefore !== undefined) this.#fileArrived(arrived, pendingBytes - pendingBefore)
-    this.debtFiles = this.#debtOf(pendingBytes)
-    const isBusy = isLimited || debtBefore >= this.#busyFromFiles
+    this.backlogFiles = this.#backlogOf(pendingBytes)
+    const isBusy = isLimited || backlogBefore >= this.#busyFromFiles
     if (pendingBefore !== undefined && isBusy && this.#bytesPerFile > 0) {
       this.#busyMs += ms
       this.#chargedBytes += chargedBytes
-      this.#drainedBytes += chargedBytes - (this.debtFiles - debtBefore) * this.#bytesPerFile
+      this.#drainedBytes += chargedBytes - (this.backlogFiles - backlogBefore) * this.#bytesPerFile
     }
     if (arrived >= 0) {
       this.#peakFiles = Math.max(this.#peakFiles, level0Files)
@@ -117,13 +117,13 @@ export class TreeLoad {
    * them too: see `src/storage/txn/flow_controller.rs`.
    */
   #withoutDeletedRanges(pendingBytes: number, isDeletingRange: boolean): number {
-    if (isDeletingRange) this.#forgivenBytes += Math.max(0, pendingBytes - this.#allPendingBytes)
-    this.#forgivenBytes = Math.min(this.#forgivenBytes, pendingBytes)
+    if (isDeletingRange) this.#ignoredBytes += Math.max(0, pendingBytes - this.#allPendingBytes)
+    this.#ignoredBytes = Math.min(this.#ignoredBytes, pendingBytes)
     this.#allPendingBytes = pendingBytes
-    return pendingBytes - this.#forgivenBytes
+    return pendingBytes - this.#ignoredBytes
   }
 
-  #debtOf(pendingBytes: number): number {
+  #backlogOf(pendingBytes: number): number {
     if (this.#workPerFile === 0) return this.filledFiles
     return this.filledFiles - this.level0Files + this.#uncountedFiles + pendingBytes / this.#workPerFile
   }
@@ -158,7 +158,7 @@ function speedBetween(from: Mark, to: Mark): number {
   const drainedBytes = to.drainedBytes - from.drainedBytes
   // The engine accepted all charged bytes. If the backlog grew by as much, most of it is work that deeper levels can
   // defer.
-  return (Math.max(chargedBytes * minTakenShare, drainedBytes) / (to.busyMs - from.busyMs)) * 1000
+  return (Math.max(chargedBytes * minDrainedRatio, drainedBytes) / (to.busyMs - from.busyMs)) * 1000
 }
 
 /** Exponential moving average; the first sample is used as is. */

@@ -1,17 +1,17 @@
 import {
-  type AdmissionRefusal,
+  type AdmissionRejection,
   type Clock,
+  type CompactionBacklog,
   checkArgument,
   type FlowSignals,
-  fraction,
   type Instant,
   is,
   type MaybePromise,
   noTelemetry,
   type Random,
+  randomFraction,
   type Telemetry,
   type Timer,
-  type TreeDebt,
   type WriteAdmission,
   type WritePurpose,
   writePurposeCheck,
@@ -25,14 +25,14 @@ import {
   observationIntervalMs,
 } from '../flow-policy.ts'
 import { flowMetrics } from './flow-metrics.ts'
-import { refusalFor, WriteGate } from './write-gate.ts'
+import { rejectionFor, WriteRateLimiter } from './write-rate-limiter.ts'
 
 /** A policy step, with the resulting limits. */
 export interface RecordedFlowStep extends FlowStep {
   /** Wall clock, milliseconds since the Unix epoch. */
   readonly unixMs: number
   readonly limits: FlowLimits
-  readonly debts: readonly TreeDebt[]
+  readonly backlogs: readonly CompactionBacklog[]
 }
 
 export interface FlowControllerDeps {
@@ -57,7 +57,7 @@ const maxRecordedSteps = 1_000
 const metricsIntervalMs = 1_000
 
 const flowControllerDepsCheck = is.having<FlowControllerDeps>({
-  signals: is.implementing('FlowSignals', 'debts'),
+  signals: is.implementing('FlowSignals', 'backlogs'),
   clock: is.clock,
   random: is.random,
   telemetry: is.optional(is.telemetry),
@@ -72,7 +72,7 @@ const flowControllerDepsCheck = is.having<FlowControllerDeps>({
  */
 export class FlowController implements WriteAdmission {
   readonly #deps: FlowControllerDeps
-  readonly #gate: WriteGate
+  readonly #limiter: WriteRateLimiter
   readonly #metrics: ReturnType<typeof flowMetrics>
   readonly #steps: RecordedFlowStep[] = []
   #policy: FlowPolicy | undefined
@@ -83,8 +83,8 @@ export class FlowController implements WriteAdmission {
   #wasLimitReached = false
   /** Last time at which a write did not have to wait. */
   #freeAt: Instant
-  #shownAt: Instant
-  #bytesSinceShown = 0
+  #reportedAt: Instant
+  #bytesSinceReport = 0
   #timer: Timer | undefined
 
   /** `policy`: `undefined` lets every write through. */
@@ -92,11 +92,11 @@ export class FlowController implements WriteAdmission {
     checkArgument('deps', deps, flowControllerDepsCheck)
     if (policy !== undefined) checkArgument('policy', policy, flowPolicyCheck)
     this.#deps = deps
-    this.#gate = new WriteGate(deps, { maxWaitMs })
+    this.#limiter = new WriteRateLimiter(deps, { maxWaitMs })
     this.#metrics = flowMetrics(deps.telemetry ?? noTelemetry())
     this.#policy = policy
     this.#freeAt = deps.clock.now()
-    this.#shownAt = this.#freeAt
+    this.#reportedAt = this.#freeAt
     this.#schedule()
   }
 
@@ -112,7 +112,14 @@ export class FlowController implements WriteAdmission {
     if (!wasLimited) return
     const { clock } = this.#deps
     const cause = policy === undefined ? 'flow control was disabled' : `the policy is now ${policy.name}`
-    this.#record({ action: 'end', cause, cf: 'default', unixMs: clock.unixMs(), limits: noLimits, debts: this.debts })
+    this.#record({
+      action: 'end',
+      cause,
+      cf: 'default',
+      unixMs: clock.unixMs(),
+      limits: noLimits,
+      backlogs: this.backlogs,
+    })
   }
 
   get limits(): FlowLimits {
@@ -125,8 +132,8 @@ export class FlowController implements WriteAdmission {
   }
 
   /** The engine's current compaction backlog. */
-  get debts(): readonly TreeDebt[] {
-    return this.#deps.signals.debts()
+  get backlogs(): readonly CompactionBacklog[] {
+    return this.#deps.signals.backlogs()
   }
 
   /** The last 1,000 steps, oldest first. */
@@ -134,43 +141,43 @@ export class FlowController implements WriteAdmission {
     return this.#steps
   }
 
-  admit(): 'go' | AdmissionRefusal {
+  admit(): 'go' | AdmissionRejection {
     if (this.#limits === noLimits) return 'go'
-    const { waitMs } = this.#gate
+    const { waitMs } = this.#limiter
     const now = this.#deps.clock.now()
     if (waitMs === 0) this.#freeAt = now
     const isStanding = now - this.#freeAt > standingAfterMs
     const isTooLong = waitMs > (isStanding ? standingWaitMs : maxWaitMs)
-    if (!isTooLong && !this.#isDrawn()) return 'go'
+    if (!isTooLong && !this.#shouldDiscard()) return 'go'
     this.#wasLimitReached = true
-    return refusalFor(Math.max(standingWaitMs, waitMs))
+    return rejectionFor(Math.max(standingWaitMs, waitMs))
   }
 
   charge(
     writeBytes: number,
     deadline: Instant,
     purpose: WritePurpose,
-  ): MaybePromise<'charged' | 'deadline' | AdmissionRefusal> {
+  ): MaybePromise<'charged' | 'deadline' | AdmissionRejection> {
     checkArgument('writeBytes', writeBytes, is.anyNumber)
     checkArgument('deadline', deadline, is.anyNumber)
     checkArgument('purpose', purpose, writePurposeCheck)
     if (purpose === 'release') {
-      this.#gate.take(writeBytes)
+      this.#limiter.take(writeBytes)
       this.#chargedBytes += writeBytes
       return 'charged'
     }
-    const verdict = this.#gate.pass(writeBytes, deadline)
+    const verdict = this.#limiter.acquire(writeBytes, deadline)
     if (verdict === 'charged') {
       this.#chargedBytes += writeBytes
       return verdict
     }
     this.#wasLimitReached = true
-    return this.#counted(writeBytes, verdict)
+    return this.#awaitCharge(writeBytes, verdict)
   }
 
   refund(writeBytes: number): void {
     checkArgument('writeBytes', writeBytes, is.anyNumber)
-    this.#gate.take(-writeBytes)
+    this.#limiter.take(-writeBytes)
     this.#chargedBytes -= writeBytes
   }
 
@@ -180,18 +187,18 @@ export class FlowController implements WriteAdmission {
     this.#timer?.cancel()
   }
 
-  async #counted(
+  async #awaitCharge(
     writeBytes: number,
-    verdict: MaybePromise<'charged' | 'deadline' | AdmissionRefusal>,
-  ): Promise<'charged' | 'deadline' | AdmissionRefusal> {
+    verdict: MaybePromise<'charged' | 'deadline' | AdmissionRejection>,
+  ): Promise<'charged' | 'deadline' | AdmissionRejection> {
     const found = await verdict
     if (found === 'charged') this.#chargedBytes += writeBytes
     return found
   }
 
-  #isDrawn(): boolean {
-    const { refusedShare } = this.#limits
-    return refusedShare > 0 && fraction(this.#deps.random) < refusedShare
+  #shouldDiscard(): boolean {
+    const { discardRatio } = this.#limits
+    return discardRatio > 0 && randomFraction(this.#deps.random) < discardRatio
   }
 
   #schedule(): void {
@@ -204,29 +211,29 @@ export class FlowController implements WriteAdmission {
   #observe(): void {
     const { signals, clock } = this.#deps
     const now = clock.now()
-    const debts = signals.debts()
+    const backlogs = signals.backlogs()
     const chargedBytes = this.#chargedBytes
     const wasLimitReached = this.#wasLimitReached
     this.#writtenBytes += chargedBytes
     this.#chargedBytes = 0
     this.#wasLimitReached = false
-    this.#bytesSinceShown += chargedBytes
-    if (this.#policy !== undefined && debts.length > 0) {
+    this.#bytesSinceReport += chargedBytes
+    if (this.#policy !== undefined && backlogs.length > 0) {
       const isDeletingRange = signals.rangeDeletionCount > 0
-      const { limits, steps } = this.#policy.observe({ now, debts, isDeletingRange, chargedBytes, wasLimitReached })
+      const { limits, steps } = this.#policy.observe({ now, backlogs, isDeletingRange, chargedBytes, wasLimitReached })
       this.#apply(limits)
-      for (const step of steps) this.#record({ ...step, unixMs: clock.unixMs(), limits, debts })
+      for (const step of steps) this.#record({ ...step, unixMs: clock.unixMs(), limits, backlogs })
     }
-    if (now - this.#shownAt < metricsIntervalMs) return
-    this.#metrics.show(debts, this.#limits, (this.#bytesSinceShown / (now - this.#shownAt)) * 1000)
-    this.#shownAt = now
-    this.#bytesSinceShown = 0
+    if (now - this.#reportedAt < metricsIntervalMs) return
+    this.#metrics.report(backlogs, this.#limits, (this.#bytesSinceReport / (now - this.#reportedAt)) * 1000)
+    this.#reportedAt = now
+    this.#bytesSinceReport = 0
   }
 
   #apply(limits: FlowLimits): void {
     if (this.#limits === noLimits) this.#freeAt = this.#deps.clock.now()
-    this.#limits = limits.bytesPerSecond === Number.POSITIVE_INFINITY && limits.refusedShare === 0 ? noLimits : limits
-    if (limits.bytesPerSecond !== this.#gate.bytesPerSecond) this.#gate.bytesPerSecond = limits.bytesPerSecond
+    this.#limits = limits.bytesPerSecond === Number.POSITIVE_INFINITY && limits.discardRatio === 0 ? noLimits : limits
+    if (limits.bytesPerSecond !== this.#limiter.bytesPerSecond) this.#limiter.bytesPerSecond = limits.bytesPerSecond
   }
 
   #record(step: RecordedFlowStep): void {

@@ -1,12 +1,12 @@
-import type { Telemetry, TreeDebt } from '@stratakv/core'
+import type { CompactionBacklog, Telemetry } from '@stratakv/core'
 import type { FlowLimits, FlowStep } from '../flow-policy.ts'
 
-/** TiKV stores some gauges as whole numbers, multiplied by this. */
+/** TiKV stores some gauges as integers, multiplied by this. */
 const fixedPoint = 1e7
 
 export interface FlowMetrics {
   /** `writtenBytesPerSecond` counts what clients were charged. */
-  show(debts: readonly TreeDebt[], limits: FlowLimits, writtenBytesPerSecond: number): void
+  report(backlogs: readonly CompactionBacklog[], limits: FlowLimits, writtenBytesPerSecond: number): void
   count(step: FlowStep): void
 }
 
@@ -20,7 +20,7 @@ export function flowMetrics(telemetry: Telemetry): FlowMetrics {
     name: 'tikv_scheduler_write_flow',
     help: 'Client write rate in bytes per second',
   })
-  const discardRatio = telemetry.gauge({
+  const discardRatioGauge = telemetry.gauge({
     name: 'tikv_scheduler_discard_ratio',
     help: 'Fraction of commands rejected at random, times 10^7',
   })
@@ -37,15 +37,15 @@ export function flowMetrics(telemetry: Telemetry): FlowMetrics {
     labels: ['cf', 'type'],
   })
   return {
-    show(debts, { bytesPerSecond, refusedShare }, writtenBytesPerSecond) {
+    report(backlogs, { bytesPerSecond, discardRatio }, writtenBytesPerSecond) {
       throttleFlow.set(bytesPerSecond === Number.POSITIVE_INFINITY ? 0 : bytesPerSecond)
       writeFlow.set(writtenBytesPerSecond)
-      discardRatio.set(Math.round(refusedShare * fixedPoint))
-      for (const debt of debts) {
-        const cf = debt.columnFamilies[0]!
-        level0Files.set(debt.level0Files, cf)
-        memtables.set(debt.waitingMemtables, cf)
-        pendingBytes.set(Math.round(Math.log2(Math.max(1, debt.pendingCompactionBytes)) * fixedPoint), cf)
+      discardRatioGauge.set(Math.round(discardRatio * fixedPoint))
+      for (const backlog of backlogs) {
+        const cf = backlog.columnFamilies[0]!
+        level0Files.set(backlog.level0Files, cf)
+        memtables.set(backlog.waitingMemtables, cf)
+        pendingBytes.set(Math.round(Math.log2(Math.max(1, backlog.pendingCompactionBytes)) * fixedPoint), cf)
       }
     },
     count: ({ cf, action }) => actions.add(1, cf, action),

@@ -1,7 +1,7 @@
-import type { Instant, TreeDebt } from '@stratakv/core'
+import type { CompactionBacklog, Instant } from '@stratakv/core'
 import type { FlowStep } from '../flow-policy.ts'
-import { treeName } from './debt-events.ts'
-import { DebtWindows } from './debt-windows.ts'
+import { treeName } from './backlog-events.ts'
+import { BacklogWindows } from './backlog-windows.ts'
 import { maxBytesPerSecond, type SpeedLimit } from './speed-limit.ts'
 import type { WriteFlow } from './write-flow.ts'
 
@@ -16,7 +16,7 @@ const takeOverFileCount = 4
 export class Level0Check {
   readonly #limit: SpeedLimit
   readonly #flow: WriteFlow
-  readonly #files = new DebtWindows({ capacity: 20 })
+  readonly #files = new BacklogWindows({ capacity: 20 })
   /** Initial value of the next limit; 0 if there has been no limit yet. */
   #nextBytesPerSecond = 0
 
@@ -26,17 +26,17 @@ export class Level0Check {
   }
 
   /** Called after a flush, and after a compaction of level 0. */
-  check(debt: TreeDebt, threshold: number, now: Instant): FlowStep[] {
-    const tree = treeName(debt)
-    const count = debt.level0Files
+  check(backlog: CompactionBacklog, threshold: number, now: Instant): FlowStep[] {
+    const tree = treeName(backlog)
+    const count = backlog.level0Files
     this.#files.of(tree).observe(count, now)
     if (!this.#files.hasStarted(tree, threshold, now)) return []
     const steps: FlowStep[] = []
-    const decisive = this.#limit.tree
-    if (decisive !== undefined && decisive !== tree) {
-      const { max } = this.#files.of(decisive)
+    const throttlingTree = this.#limit.tree
+    if (throttlingTree !== undefined && throttlingTree !== tree) {
+      const { max } = this.#files.of(throttlingTree)
       if (count <= max + takeOverFileCount) return []
-      steps.push(this.#limit.handOver(tree, `${count} files at level 0, and at most ${max} in ${decisive}`))
+      steps.push(this.#limit.switchTree(tree, `${count} files at level 0, and at most ${max} in ${throttlingTree}`))
     }
     if (!this.#limit.isFromMemtables) steps.push(...this.#adjust(tree, count, threshold))
     return steps

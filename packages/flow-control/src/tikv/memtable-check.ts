@@ -1,7 +1,7 @@
-import { type Instant, MiB, type TreeDebt } from '@stratakv/core'
+import { type CompactionBacklog, type Instant, MiB } from '@stratakv/core'
 import type { FlowStep } from '../flow-policy.ts'
-import { treeName } from './debt-events.ts'
-import { DebtWindows } from './debt-windows.ts'
+import { treeName } from './backlog-events.ts'
+import { BacklogWindows } from './backlog-windows.ts'
 import type { SpeedLimit } from './speed-limit.ts'
 import type { WriteFlow } from './write-flow.ts'
 
@@ -14,7 +14,7 @@ const stepBytesPerSecond = MiB(1)
 export class MemtableCheck {
   readonly #limit: SpeedLimit
   readonly #flow: WriteFlow
-  readonly #memtables = new DebtWindows({ capacity: 20 })
+  readonly #memtables = new BacklogWindows({ capacity: 20 })
   /** Per tree: net downward steps that have not been reverted yet. */
   readonly #stepsDown = new Map<string, number>()
 
@@ -24,9 +24,9 @@ export class MemtableCheck {
   }
 
   /** Called after a flush. */
-  check(debt: TreeDebt, threshold: number, now: Instant): FlowStep[] {
-    const tree = treeName(debt)
-    const count = debt.waitingMemtables
+  check(backlog: CompactionBacklog, threshold: number, now: Instant): FlowStep[] {
+    const tree = treeName(backlog)
+    const count = backlog.waitingMemtables
     const window = this.#memtables.of(tree)
     const before = window.recent
     window.observe(count, now)

@@ -43,7 +43,7 @@ export class SpeedLimit {
   }
 
   /** Lets another tree control the limit. */
-  handOver(tree: string, cause: string): FlowStep {
+  switchTree(tree: string, cause: string): FlowStep {
     this.#tree = tree
     this.#isFromMemtables = false
     return { action: 'change_throttle_cf', cause, cf: tree }

@@ -1,7 +1,7 @@
-import { checkArgument, type Instant, is, type TreeDebt } from '@stratakv/core'
+import { type CompactionBacklog, checkArgument, type Instant, is } from '@stratakv/core'
 import type { FlowDecision, FlowObservation, FlowPolicy, FlowStep } from '../flow-policy.ts'
 import { type FlowThresholds, flowThresholds } from '../thresholds.ts'
-import { type DebtEvent, debtEvents, treeName } from './debt-events.ts'
+import { type BacklogEvent, backlogEvents, treeName } from './backlog-events.ts'
 import { Level0Check } from './level0-check.ts'
 import { MemtableCheck } from './memtable-check.ts'
 import { PendingBytesCheck } from './pending-bytes-check.ts'
@@ -60,18 +60,18 @@ class EventDrivenPolicy implements TikvPolicy {
   observe(observation: FlowObservation): FlowDecision {
     const { now, chargedBytes } = observation
     this.#flow.add(chargedBytes, now)
-    const events = debtEvents(this.#before, observation)
+    const events = backlogEvents(this.#before, observation)
     if (events.length > 0 || this.#before === undefined) this.#lastEventAt = now
     this.#before = observation
     const steps = events.flatMap((event) => this.#handle(event, observation))
-    if (now - this.#lastEventAt >= idleMs) steps.push(...this.#releaseIdle(observation.debts))
+    if (now - this.#lastEventAt >= idleMs) steps.push(...this.#releaseIdle(observation.backlogs))
     return {
-      limits: { bytesPerSecond: this.#limit.bytesPerSecond, refusedShare: this.#pendingBytes.refusedShare },
+      limits: { bytesPerSecond: this.#limit.bytesPerSecond, discardRatio: this.#pendingBytes.discardRatio },
       steps,
     }
   }
 
-  #handle(event: DebtEvent, { debts, now }: FlowObservation): FlowStep[] {
+  #handle(event: BacklogEvent, { backlogs, now }: FlowObservation): FlowStep[] {
     const { memtablesThreshold, l0FilesThreshold } = this.#thresholds
     switch (event.type) {
       case 'flush':
@@ -84,27 +84,27 @@ class EventDrivenPolicy implements TikvPolicy {
       case 'compaction':
         return this.#pendingBytes.check(event.tree, this.#thresholds, now)
       case 'range-deletion-begins':
-        this.#pendingBytes.rangeDeletionBegins(debts, this.#thresholds)
+        this.#pendingBytes.rangeDeletionBegins(backlogs, this.#thresholds)
         return []
       case 'range-deletion-ends':
-        return this.#pendingBytes.rangeDeletionEnds(debts, this.#thresholds)
+        return this.#pendingBytes.rangeDeletionEnds(backlogs, this.#thresholds)
     }
   }
 
   /** Only an event can lift a limit. An idle engine has no events, so the limit would outlive the backlog. */
-  #releaseIdle(debts: readonly TreeDebt[]): FlowStep[] {
-    const [first] = debts
-    if (first === undefined || debts.some((debt) => this.#isTooMuch(debt))) return []
+  #releaseIdle(backlogs: readonly CompactionBacklog[]): FlowStep[] {
+    const [first] = backlogs
+    if (first === undefined || backlogs.some((backlog) => this.#isTooMuch(backlog))) return []
     const cause = `no backlog is above its threshold, and the engine has not flushed or compacted for ${idleMs / 1000} s`
     const steps: FlowStep[] = []
     if (this.#limit.isOn) {
       steps.push(...this.#limit.change(this.#limit.tree ?? treeName(first), Number.POSITIVE_INFINITY, cause))
     }
-    if (this.#pendingBytes.refusedShare > 0) steps.push(...this.#pendingBytes.clear(treeName(first), cause))
+    if (this.#pendingBytes.discardRatio > 0) steps.push(...this.#pendingBytes.clear(treeName(first), cause))
     return steps
   }
 
-  #isTooMuch({ waitingMemtables, level0Files, pendingCompactionBytes }: TreeDebt): boolean {
+  #isTooMuch({ waitingMemtables, level0Files, pendingCompactionBytes }: CompactionBacklog): boolean {
     const { memtablesThreshold, l0FilesThreshold, softPendingCompactionBytesLimit } = this.#thresholds
     return (
       waitingMemtables > memtablesThreshold ||

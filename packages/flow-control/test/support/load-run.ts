@@ -68,14 +68,14 @@ export function runLoad(tree: CompactingTree, options: LoadRunOptions): LoadRun 
       while (followedBytes >= writeBytes && tree.write(writeBytes)) followedBytes -= writeBytes
       if (policy === undefined || ms % observationIntervalMs !== 0) continue
       const now = second * 1000 + ms
-      const seen = { now, debts: tree.debts(), isDeletingRange: false, chargedBytes, wasLimitReached }
+      const seen = { now, backlogs: tree.backlogs(), isDeletingRange: false, chargedBytes, wasLimitReached }
       const decision = policy.observe(seen)
       limit = decision.limits.bytesPerSecond
       steps.push(...decision.steps.map((step) => ({ ...step, second })))
       chargedBytes = 0
       wasLimitReached = false
     }
-    seconds.push({ writtenBytes, wasStopped, level0Files: tree.debts()[0]!.level0Files, bytesPerSecond: limit })
+    seconds.push({ writtenBytes, wasStopped, level0Files: tree.backlogs()[0]!.level0Files, bytesPerSecond: limit })
   }
   return { seconds, steps }
 }
@@ -85,7 +85,7 @@ export function meanBytes(seconds: readonly LoadSecond[]): number {
 }
 
 /** How much the writes of single seconds differ: their standard deviation as a share of the mean. */
-export function swing(seconds: readonly LoadSecond[]): number {
+export function variation(seconds: readonly LoadSecond[]): number {
   const mean = meanBytes(seconds)
   const variance = seconds.reduce((sum, { writtenBytes }) => sum + (writtenBytes - mean) ** 2, 0) / seconds.length
   return Math.sqrt(variance) / mean

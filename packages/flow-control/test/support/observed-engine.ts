@@ -1,27 +1,27 @@
-import type { ColumnFamily, TreeDebt } from '@stratakv/core'
+import type { ColumnFamily, CompactionBacklog } from '@stratakv/core'
 import type { FlowDecision, FlowPolicy } from '@stratakv/flow-control'
 
-type Debt = Partial<Omit<TreeDebt, 'columnFamilies'>>
+type Backlog = Partial<Omit<CompactionBacklog, 'columnFamilies'>>
 
-export const treeDebt = (debt: Debt = {}, ...columnFamilies: ColumnFamily[]): TreeDebt => ({
+export const treeBacklog = (backlog: Backlog = {}, ...columnFamilies: ColumnFamily[]): CompactionBacklog => ({
   columnFamilies: columnFamilies.length > 0 ? columnFamilies : ['default'],
   waitingMemtables: 0,
   level0Files: 0,
   pendingCompactionBytes: 0,
-  ...debt,
+  ...backlog,
 })
 
 /** An engine whose backlog a test changes, and a policy that observes each change. */
 export class ObservedEngine {
   readonly #policy: FlowPolicy
-  readonly #trees = new Map<ColumnFamily, TreeDebt>()
+  readonly #trees = new Map<ColumnFamily, CompactionBacklog>()
   isDeletingRange = false
   nowMs = 5_000
 
   /** Each column family has a tree of its own. */
   constructor(policy: FlowPolicy, ...families: ColumnFamily[]) {
     this.#policy = policy
-    for (const cf of families.length > 0 ? families : (['default'] as const)) this.#trees.set(cf, treeDebt({}, cf))
+    for (const cf of families.length > 0 ? families : (['default'] as const)) this.#trees.set(cf, treeBacklog({}, cf))
     this.wait(0)
   }
 
@@ -30,7 +30,7 @@ export class ObservedEngine {
     this.nowMs += elapsedMs
     return this.#policy.observe({
       now: this.nowMs,
-      debts: [...this.#trees.values()],
+      backlogs: [...this.#trees.values()],
       isDeletingRange: this.isDeletingRange,
       chargedBytes,
       wasLimitReached: false,
@@ -38,19 +38,19 @@ export class ObservedEngine {
   }
 
   /** Changes the backlog of one tree, 100 ms later. */
-  owe(debt: Debt, cf: ColumnFamily = 'default'): FlowDecision {
-    this.#trees.set(cf, { ...this.#trees.get(cf)!, ...debt })
+  setBacklog(backlog: Backlog, cf: ColumnFamily = 'default'): FlowDecision {
+    this.#trees.set(cf, { ...this.#trees.get(cf)!, ...backlog })
     return this.wait(100)
   }
 
   /** A flush: one file more at level 0. */
   flush(waitingMemtables: number, cf: ColumnFamily = 'default'): FlowDecision {
-    return this.owe({ waitingMemtables, level0Files: this.#trees.get(cf)!.level0Files + 1 }, cf)
+    return this.setBacklog({ waitingMemtables, level0Files: this.#trees.get(cf)!.level0Files + 1 }, cf)
   }
 
-  deleteRange(isDeletingRange: boolean, debt: Debt = {}): FlowDecision {
+  deleteRange(isDeletingRange: boolean, backlog: Backlog = {}): FlowDecision {
     this.isDeletingRange = isDeletingRange
-    return this.owe(debt)
+    return this.setBacklog(backlog)
   }
 }
 

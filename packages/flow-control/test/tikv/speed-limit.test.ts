@@ -16,7 +16,7 @@ function busyEngine({ bytesPerSecond = MiB(10), policy = tikvPolicy() } = {}): O
 describe('the speed limit of tikv-6.1', () => {
   it('is off at first', () => {
     const engine = new ObservedEngine(tikvPolicy())
-    expect(engine.wait(100, 1000)).toEqual({ limits: { bytesPerSecond: unlimited, refusedShare: 0 }, steps: [] })
+    expect(engine.wait(100, 1000)).toEqual({ limits: { bytesPerSecond: unlimited, discardRatio: 0 }, steps: [] })
   })
 
   it('follows the average of waiting memtables', () => {
@@ -28,7 +28,7 @@ describe('the speed limit of tikv-6.1', () => {
     // On average 5.
     expect(actions(engine.flush(6))).toEqual([])
     expect(engine.flush(6)).toEqual({
-      limits: { bytesPerSecond: 2000_000, refusedShare: 0 },
+      limits: { bytesPerSecond: 2000_000, discardRatio: 0 },
       steps: [
         {
           action: 'memtable_init',
@@ -48,26 +48,26 @@ describe('the speed limit of tikv-6.1', () => {
     const engine = new ObservedEngine(tikvPolicy())
     engine.wait(1000, MiB(10))
     // Left over from before the start.
-    expect(actions(engine.owe({ level0Files: 30 }))).toEqual([])
-    expect(actions(engine.owe({ level0Files: 10 }))).toEqual([])
-    expect(engine.owe({ level0Files: 30 })).toEqual({
-      limits: { bytesPerSecond: MiB(10), refusedShare: 0 },
+    expect(actions(engine.setBacklog({ level0Files: 30 }))).toEqual([])
+    expect(actions(engine.setBacklog({ level0Files: 10 }))).toEqual([])
+    expect(engine.setBacklog({ level0Files: 30 })).toEqual({
+      limits: { bytesPerSecond: MiB(10), discardRatio: 0 },
       steps: [{ action: 'init', cause: '30 files at level 0, more than 20', cf: 'default' }],
     })
-    const lower = engine.owe({ level0Files: 21 })
+    const lower = engine.setBacklog({ level0Files: 21 })
     expect(lower.limits.bytesPerSecond).toBe(MiB(8))
     expect(actions(lower)).toEqual(['down'])
-    expect(engine.owe({ level0Files: 20 })).toEqual({
-      limits: { bytesPerSecond: unlimited, refusedShare: 0 },
+    expect(engine.setBacklog({ level0Files: 20 })).toEqual({
+      limits: { bytesPerSecond: unlimited, discardRatio: 0 },
       steps: [{ action: 'release', cause: '20 files at level 0, not more than 20', cf: 'default' }],
     })
     // The next limit begins a quarter above the last one.
-    expect(engine.owe({ level0Files: 21 }).limits.bytesPerSecond).toBe(MiB(10))
+    expect(engine.setBacklog({ level0Files: 21 }).limits.bytesPerSecond).toBe(MiB(10))
   })
 
   it('moves by 1 MiB/s with the memtables while files at level 0 limit, and goes back', () => {
     const engine = busyEngine({ policy: tikvPolicy({ memtablesThreshold: 2 }) })
-    expect(engine.owe({ level0Files: 100 }).limits.bytesPerSecond).toBe(MiB(10))
+    expect(engine.setBacklog({ level0Files: 100 }).limits.bytesPerSecond).toBe(MiB(10))
     // Each flush is one of level 0 too, and takes a fifth away after the step.
     const first = engine.flush(9)
     expect(first.steps.map(({ cause }) => cause)).toEqual([
@@ -83,72 +83,72 @@ describe('the speed limit of tikv-6.1', () => {
 
   it('stays off without a measured flow of writes', () => {
     const engine = busyEngine({ bytesPerSecond: 0 })
-    expect(engine.owe({ level0Files: 30 })).toEqual({
-      limits: { bytesPerSecond: unlimited, refusedShare: 0 },
+    expect(engine.setBacklog({ level0Files: 30 })).toEqual({
+      limits: { bytesPerSecond: unlimited, discardRatio: 0 },
       steps: [],
     })
   })
 
   it('never goes below 16 KiB/s', () => {
     const engine = busyEngine({ bytesPerSecond: KiB(20) })
-    const speeds = [30, 31, 32, 33].map((level0Files) => engine.owe({ level0Files }).limits.bytesPerSecond)
+    const speeds = [30, 31, 32, 33].map((level0Files) => engine.setBacklog({ level0Files }).limits.bytesPerSecond)
     expect(speeds).toEqual([KiB(20), KiB(16), KiB(16), KiB(16)])
   })
 
   it('comes back after a limit that was nearly the highest', () => {
     const engine = busyEngine({ bytesPerSecond: MiB(190) })
-    expect(actions(engine.owe({ level0Files: 30 }))).toEqual(['init'])
-    expect(actions(engine.owe({ level0Files: 1 }))).toEqual(['release'])
-    expect(engine.owe({ level0Files: 30 }).limits.bytesPerSecond).toBe(MiB(200))
+    expect(actions(engine.setBacklog({ level0Files: 30 }))).toEqual(['init'])
+    expect(actions(engine.setBacklog({ level0Files: 1 }))).toEqual(['release'])
+    expect(engine.setBacklog({ level0Files: 30 }).limits.bytesPerSecond).toBe(MiB(200))
   })
 
   it('switches to another tree only if that has many more files', () => {
     const engine = new ObservedEngine(tikvPolicy(), 'default', 'write')
     engine.wait(1000, MiB(10))
     for (const cf of ['default', 'write'] as const) engine.flush(0, cf)
-    engine.owe({ level0Files: 25 })
-    expect(actions(engine.owe({ level0Files: 29 }, 'write'))).toEqual([])
-    const { steps } = engine.owe({ level0Files: 30 }, 'write')
+    engine.setBacklog({ level0Files: 25 })
+    expect(actions(engine.setBacklog({ level0Files: 29 }, 'write'))).toEqual([])
+    const { steps } = engine.setBacklog({ level0Files: 30 }, 'write')
     expect(steps).toEqual([
       { action: 'change_throttle_cf', cause: '30 files at level 0, and at most 25 in default', cf: 'write' },
       { action: 'down', cause: '30 files at level 0, more than 20', cf: 'write' },
     ])
-    expect(actions(engine.owe({ level0Files: 1 }))).toEqual([])
-    expect(actions(engine.owe({ level0Files: 1 }, 'write'))).toEqual(['release'])
+    expect(actions(engine.setBacklog({ level0Files: 1 }))).toEqual([])
+    expect(actions(engine.setBacklog({ level0Files: 1 }, 'write'))).toEqual(['release'])
   })
 
   it('does not start after a restart with a backlog, until the backlog grows', () => {
     const engine = new ObservedEngine(tikvPolicy())
-    engine.owe({ level0Files: 40, waitingMemtables: 8 })
+    engine.setBacklog({ level0Files: 40, waitingMemtables: 8 })
     engine.wait(1000, MiB(1))
-    for (const level0Files of [39, 40, 41]) expect(actions(engine.owe({ level0Files }))).toEqual([])
-    expect(actions(engine.owe({ level0Files: 46 }))).toEqual(['init'])
+    for (const level0Files of [39, 40, 41]) expect(actions(engine.setBacklog({ level0Files }))).toEqual([])
+    expect(actions(engine.setBacklog({ level0Files: 46 }))).toEqual(['init'])
   })
 
   it('obeys thresholds that are replaced while it is on', () => {
     const policy = tikvPolicy()
     const engine = busyEngine({ policy })
-    expect(actions(engine.owe({ level0Files: 30 }))).toEqual(['init'])
+    expect(actions(engine.setBacklog({ level0Files: 30 }))).toEqual(['init'])
     policy.thresholds = { ...defaultFlowThresholds, l0FilesThreshold: 50 }
-    expect(engine.owe({ level0Files: 31 }).steps).toEqual([
+    expect(engine.setBacklog({ level0Files: 31 }).steps).toEqual([
       { action: 'release', cause: '31 files at level 0, not more than 50', cf: 'default' },
     ])
     policy.thresholds = { ...defaultFlowThresholds, l0FilesThreshold: 10 }
-    expect(actions(engine.owe({ level0Files: 30 }))).toEqual(['init'])
+    expect(actions(engine.setBacklog({ level0Files: 30 }))).toEqual(['init'])
     expect(() => Object.assign(policy, { thresholds: { ...defaultFlowThresholds, l0FilesThreshold: 0 } })).toThrow(
       'l0-files-threshold',
     )
-    expect(actions(engine.owe({ level0Files: 11 }))).toEqual(['down'])
+    expect(actions(engine.setBacklog({ level0Files: 11 }))).toEqual(['down'])
   })
 
   it('ends when the engine is idle and the backlog is below the thresholds', () => {
     const policy = tikvPolicy()
     const engine = busyEngine({ policy })
-    engine.owe({ level0Files: 30 })
+    engine.setBacklog({ level0Files: 30 })
     expect(actions(engine.wait(60_000))).toEqual([])
     policy.thresholds = { ...defaultFlowThresholds, l0FilesThreshold: 30 }
     expect(engine.wait(100)).toEqual({
-      limits: { bytesPerSecond: unlimited, refusedShare: 0 },
+      limits: { bytesPerSecond: unlimited, discardRatio: 0 },
       steps: [
         {
           action: 'release',

@@ -2,9 +2,9 @@ import { GiB } from '@stratakv/core'
 import { type FlowDecision, noLimits, tikvPolicy } from '@stratakv/flow-control'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { treeDebt } from '../support/observed-engine.ts'
+import { treeBacklog } from '../support/observed-engine.ts'
 
-const debt = fc.record({
+const backlog = fc.record({
   waitingMemtables: fc.nat({ max: 12 }),
   level0Files: fc.nat({ max: 40 }),
   pendingCompactionBytes: fc.oneof(fc.constant(0), fc.nat({ max: 2000 }).map(GiB), fc.maxSafeNat()),
@@ -12,7 +12,7 @@ const debt = fc.record({
 const observations = fc.array(
   fc.record({
     elapsedMs: fc.oneof({ weight: 5, arbitrary: fc.constant(100) }, { weight: 1, arbitrary: fc.nat({ max: 600_000 }) }),
-    debts: fc.oneof({ weight: 9, arbitrary: fc.tuple(debt, debt) }, { weight: 1, arbitrary: fc.constant([]) }),
+    backlogs: fc.oneof({ weight: 9, arbitrary: fc.tuple(backlog, backlog) }, { weight: 1, arbitrary: fc.constant([]) }),
     isDeletingRange: fc.boolean(),
     // Refunds can outweigh the charges.
     chargedBytes: fc.integer({ min: -1_000_000, max: 300_000_000 }),
@@ -35,21 +35,21 @@ it('has valid limits, gives a cause for each change, and lifts every limit when 
       const policy = tikvPolicy(options)
       let now = 0
       let last: FlowDecision = { limits: noLimits, steps: [] }
-      const observe = ({ elapsedMs, debts, isDeletingRange, chargedBytes }: (typeof history)[number]) => {
+      const observe = ({ elapsedMs, backlogs, isDeletingRange, chargedBytes }: (typeof history)[number]) => {
         now += elapsedMs
-        const trees = debts.map((each, at) => treeDebt(each, at === 0 ? 'default' : 'write'))
-        const decision = policy.observe({ now, debts: trees, isDeletingRange, chargedBytes, wasLimitReached: false })
-        const { bytesPerSecond, refusedShare } = decision.limits
+        const trees = backlogs.map((each, at) => treeBacklog(each, at === 0 ? 'default' : 'write'))
+        const decision = policy.observe({ now, backlogs: trees, isDeletingRange, chargedBytes, wasLimitReached: false })
+        const { bytesPerSecond, discardRatio } = decision.limits
         expect(bytesPerSecond).toBeGreaterThanOrEqual(16 * 1024)
-        expect(refusedShare).toBeGreaterThanOrEqual(0)
-        expect(refusedShare).toBeLessThanOrEqual(1)
+        expect(discardRatio).toBeGreaterThanOrEqual(0)
+        expect(discardRatio).toBeLessThanOrEqual(1)
         if (decision.steps.length === 0) expect(decision.limits).toEqual(last.limits)
         last = decision
       }
       for (const observation of history) observe(observation)
       const nothing = { waitingMemtables: 0, level0Files: 0, pendingCompactionBytes: 0 }
       for (let second = 0; second <= 11; second++) {
-        observe({ elapsedMs: 1000, debts: [nothing, nothing], isDeletingRange: false, chargedBytes: 5000 })
+        observe({ elapsedMs: 1000, backlogs: [nothing, nothing], isDeletingRange: false, chargedBytes: 5000 })
       }
       expect(last.limits).toEqual(noLimits)
     }),

@@ -12,7 +12,7 @@ import {
   type RpcStream,
   rpcStatus,
   type SnapshotChunks,
-  SnapshotCutError,
+  SnapshotInterruptedError,
   type SnapshotOutcome,
   type StoreId,
   streaming,
@@ -22,13 +22,13 @@ import {
   unary,
   unreachableIntervalMs,
 } from '@stratakv/core'
-import { shutDownText } from '../shut-down.ts'
-import { ByteRate } from './byte-rate.ts'
-import { checkIntroduction, type Introduction, introduceMethod, introductionOf } from './introduction.ts'
+import { shutdownMessage } from '../shutdown.ts'
+import { ByteRateLimiter } from './byte-rate-limiter.ts'
+import { checkHandshake, type Handshake, handshakeMethod, readHandshake } from './handshake.ts'
 import { batchRaftMethod, type RawSnapshotChunk, raftMethod, snapshotMethod } from './raw-messages.ts'
 import { incomingSnapshot } from './receive-snapshot.ts'
 import { sendSnapshot } from './send-snapshot.ts'
-import { introduce, StoreLink, type StoreLinkOptions } from './store-link.ts'
+import { performHandshake, StoreLink, type StoreLinkOptions } from './store-link.ts'
 
 export interface GrpcTransportDeps {
   /** Owned by the caller: `close` leaves it open. */
@@ -40,9 +40,9 @@ export interface GrpcTransportDeps {
   /**
    * Called when a store is unreachable or rejects this one, at most once per store per {@link unreachableIntervalMs}.
    */
-  readonly onTrouble?: (storeId: StoreId, error: Error) => void
+  readonly onError?: (storeId: StoreId, error: Error) => void
   /** Called instead of `onError` when a store reports that it is shutting down. */
-  readonly onShutDown?: (storeId: StoreId) => void
+  readonly onShutdown?: (storeId: StoreId) => void
 }
 
 export interface GrpcTransportOptions {
@@ -63,8 +63,8 @@ export interface GrpcTransportOptions {
    * Maximum concurrent outgoing and incoming snapshots. Default: 32 each, like TiKV's
    * `server.concurrent-send-snap-limit` and `server.concurrent-recv-snap-limit`.
    */
-  readonly maxSendingCount?: number
-  readonly maxReceivingCount?: number
+  readonly maxConcurrentSnapshotSends?: number
+  readonly maxConcurrentSnapshotReceives?: number
   /**
    * Rate limit shared by all outgoing snapshots, or 0 for none. Default: 100 MiB/s, like TiKV's
    * `server.snap-max-write-bytes-per-sec`.
@@ -83,8 +83,8 @@ const validDeps = is.having<GrpcTransportDeps>({
   clock: is.clock,
   random: is.random,
   resolve: is.function,
-  onTrouble: is.optional(is.function),
-  onShutDown: is.optional(is.function),
+  onError: is.optional(is.function),
+  onShutdown: is.optional(is.function),
 })
 
 const limit = is.optional(is.integer(1))
@@ -96,8 +96,8 @@ const validOptions = is.object<GrpcTransportOptions>({
   maxQueueBytes: limit,
   maxBatchCount: limit,
   maxBatchBytes: limit,
-  maxSendingCount: limit,
-  maxReceivingCount: limit,
+  maxConcurrentSnapshotSends: limit,
+  maxConcurrentSnapshotReceives: limit,
   snapshotBytesPerSecond: nonNegative,
   minBackoffMs: nonNegative,
   maxBackoffMs: nonNegative,
@@ -118,12 +118,12 @@ export class GrpcTransport implements Transport {
   readonly #deps: GrpcTransportDeps
   readonly #clusterId: bigint
   readonly #linkOptions: StoreLinkOptions
-  readonly #limits: { readonly maxSendingCount: number; readonly maxReceivingCount: number }
-  readonly #rate: ByteRate
+  readonly #limits: { readonly maxConcurrentSnapshotSends: number; readonly maxConcurrentSnapshotReceives: number }
+  readonly #rate: ByteRateLimiter
   readonly #links = new Map<StoreId, StoreLink>()
-  readonly #troubleAt = new Map<StoreId, Instant>()
+  readonly #failedAt = new Map<StoreId, Instant>()
   /** Stores with a failure that has not been reported yet. */
-  readonly #untold = new Set<StoreId>()
+  readonly #unreported = new Set<StoreId>()
   readonly #incoming = new Set<{ fail(): void }>()
   readonly #closing = new AbortController()
   #receiver: TransportReceiver | undefined
@@ -147,15 +147,15 @@ export class GrpcTransport implements Transport {
       maxBackoffMs: options.maxBackoffMs ?? 5000,
     }
     this.#limits = {
-      maxSendingCount: options.maxSendingCount ?? 32,
-      maxReceivingCount: options.maxReceivingCount ?? 32,
+      maxConcurrentSnapshotSends: options.maxConcurrentSnapshotSends ?? 32,
+      maxConcurrentSnapshotReceives: options.maxConcurrentSnapshotReceives ?? 32,
     }
-    this.#rate = new ByteRate(deps.clock, options.snapshotBytesPerSecond ?? MiB(100))
+    this.#rate = new ByteRateLimiter(deps.clock, options.snapshotBytesPerSecond ?? MiB(100))
     this.methods = [
-      unary(introduceMethod, (introduction) => this.#answer(introduction)),
-      streaming(raftMethod, (stream) => this.#takeMessages(stream, (message) => [message])),
-      streaming(batchRaftMethod, (stream) => this.#takeMessages(stream, (messages) => messages)),
-      streaming(snapshotMethod, (stream) => this.#takeSnapshot(stream)),
+      unary(handshakeMethod, (handshake) => this.#acceptHandshake(handshake)),
+      streaming(raftMethod, (stream) => this.#receiveMessages(stream, (message) => [message])),
+      streaming(batchRaftMethod, (stream) => this.#receiveMessages(stream, (messages) => messages)),
+      streaming(snapshotMethod, (stream) => this.#receiveSnapshot(stream)),
     ]
   }
 
@@ -184,19 +184,19 @@ export class GrpcTransport implements Transport {
     content: SnapshotChunks,
   ): Promise<SnapshotOutcome> {
     if (this.#isClosed || this.#receiver === undefined) return 'closed'
-    if (this.#sendingCount >= this.#limits.maxSendingCount) return 'busy'
+    if (this.#sendingCount >= this.#limits.maxConcurrentSnapshotSends) return 'busy'
     this.#sendingCount++
     try {
-      const introduction = this.#introductionTo(to)
+      const handshake = this.#handshakeFor(to)
       const { rpc } = this.#deps
       const address = await this.#deps.resolve(to)
-      await introduce(rpc, address, introduction)
+      await performHandshake(rpc, address, handshake)
       if (this.#isClosed) return 'closed'
       const { signal } = this.#closing
-      return await sendSnapshot(this.#deps, this.#rate, { address, introduction, header, content, signal })
+      return await sendSnapshot(this.#deps, this.#rate, { address, handshake, header, content, signal })
     } catch (error) {
       if (this.#isClosed) return 'closed'
-      this.#tellTrouble(to, error as Error)
+      this.#reportFailure(to, error as Error)
       return 'unreachable'
     } finally {
       this.#sendingCount--
@@ -218,7 +218,7 @@ export class GrpcTransport implements Transport {
     return this.#closing.signal.aborted
   }
 
-  #introductionTo(to: StoreId): Introduction {
+  #handshakeFor(to: StoreId): Handshake {
     return { clusterId: this.#clusterId, from: this.storeId, to }
   }
 
@@ -237,12 +237,12 @@ export class GrpcTransport implements Transport {
         onDown: (error, openMs, isFirst) => {
           // A store that restarts twice in quick succession is reported twice; one that closes every stream
           // immediately is not.
-          if (openMs >= steadyMs) this.#troubleAt.delete(to)
+          if (openMs >= steadyMs) this.#failedAt.delete(to)
           // A new store registers with PD shortly before it starts listening.
-          this.#tellTrouble(to, error, isFirst && openMs === 0 && isUnavailable(error))
+          this.#reportFailure(to, error, isFirst && openMs === 0 && isUnavailable(error))
         },
       },
-      this.#introductionTo(to),
+      this.#handshakeFor(to),
       this.#linkOptions,
     )
     this.#links.set(to, link)
@@ -250,43 +250,43 @@ export class GrpcTransport implements Transport {
   }
 
   /** @param mayBeTransient defers the report until the next attempt has also failed */
-  #tellTrouble(storeId: StoreId, error: Error, mayPass = false): void {
+  #reportFailure(storeId: StoreId, error: Error, mayBeTransient = false): void {
     if (this.#isClosed) return
     const now = this.#deps.clock.now()
-    const toldAt = this.#troubleAt.get(storeId)
-    const isKnown = toldAt !== undefined && now - toldAt < unreachableIntervalMs
+    const reportedAt = this.#failedAt.get(storeId)
+    const isKnown = reportedAt !== undefined && now - reportedAt < unreachableIntervalMs
     if (!isKnown) {
-      this.#troubleAt.set(storeId, now)
+      this.#failedAt.set(storeId, now)
       this.#receiver?.onUnreachable(storeId)
     }
-    const isUntold = this.#untold.delete(storeId)
-    if (mayPass) this.#untold.add(storeId)
-    else if (isKnown && !isUntold) return
-    else if (error.message === shutDownText) this.#deps.onShutDown?.(storeId)
-    else this.#deps.onTrouble?.(storeId, error)
+    const isUnreported = this.#unreported.delete(storeId)
+    if (mayBeTransient) this.#unreported.add(storeId)
+    else if (isKnown && !isUnreported) return
+    else if (error.message === shutdownMessage) this.#deps.onShutdown?.(storeId)
+    else this.#deps.onError?.(storeId, error)
   }
 
   // Receiving.
 
-  #answer(introduction: Introduction): Introduction {
-    this.#admit(introduction)
-    return this.#introductionTo(introduction.from)
+  #acceptHandshake(handshake: Handshake): Handshake {
+    this.#admit(handshake)
+    return this.#handshakeFor(handshake.from)
   }
 
   /** @throws RpcStatusError */
-  #admit(introduction: Introduction): TransportReceiver {
+  #admit(handshake: Handshake): TransportReceiver {
     if (this.#isClosed || this.#receiver === undefined) {
       throw new RpcStatusError(rpcStatus.unavailable, `store ${this.storeId} is not open`)
     }
-    checkIntroduction({ clusterId: this.#clusterId, storeId: this.storeId }, introduction)
+    checkHandshake({ clusterId: this.#clusterId, storeId: this.storeId }, handshake)
     return this.#receiver
   }
 
-  #takeMessages<M>(stream: RpcStream<M, Uint8Array>, messagesOf: (message: M) => readonly Uint8Array[]): void {
+  #receiveMessages<M>(stream: RpcStream<M, Uint8Array>, messagesOf: (message: M) => readonly Uint8Array[]): void {
     const { from } = this.#admitStream(stream)
     stream.onMessage((message) => {
       // End any backoff first, so that a response to the message can be sent.
-      this.#links.get(from)?.heard()
+      this.#links.get(from)?.onActivity()
       for (const one of messagesOf(message)) if (!this.#isClosed) this.#receiver!.onMessage(from, one)
     })
     stream.onHalfClose(() => {
@@ -295,14 +295,14 @@ export class GrpcTransport implements Transport {
     })
   }
 
-  #takeSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>): void {
+  #receiveSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>): void {
     const { from } = this.#admitStream(stream)
-    if (this.#receivingCount >= this.#limits.maxReceivingCount) {
+    if (this.#receivingCount >= this.#limits.maxConcurrentSnapshotReceives) {
       throw new RpcStatusError(rpcStatus.resourceExhausted, 'too many snapshots are being received')
     }
     this.#receivingCount++
-    const { header, chunks, cut } = incomingSnapshot(stream, from)
-    const call = { fail: cut }
+    const { header, chunks, abort } = incomingSnapshot(stream, from)
+    const call = { fail: abort }
     this.#incoming.add(call)
     header
       .then((first) => this.#receiver!.onSnapshot(from, first, chunks))
@@ -313,7 +313,8 @@ export class GrpcTransport implements Transport {
         },
         (error: Error) => {
           // UNAVAILABLE: the connection broke, or this side closed. ABORTED: the receiver rejected the snapshot.
-          const status = error instanceof SnapshotCutError || this.#isClosed ? rpcStatus.unavailable : rpcStatus.aborted
+          const status =
+            error instanceof SnapshotInterruptedError || this.#isClosed ? rpcStatus.unavailable : rpcStatus.aborted
           stream.fail(new RpcStatusError(status, error.message))
         },
       )
@@ -327,13 +328,13 @@ export class GrpcTransport implements Transport {
    * Validates the sender of an incoming stream. The stream will end when this side closes.
    * @throws RpcStatusError if the sender is rejected
    */
-  #admitStream(stream: Pick<RpcStream<never, Uint8Array>, 'metadata' | 'peer' | 'signal' | 'fail'>): Introduction {
-    const introduction = introductionOf(stream)
-    this.#admit(introduction)
-    const closed = { fail: () => stream.fail(new RpcStatusError(rpcStatus.unavailable, shutDownText)) }
+  #admitStream(stream: Pick<RpcStream<never, Uint8Array>, 'metadata' | 'peer' | 'signal' | 'fail'>): Handshake {
+    const handshake = readHandshake(stream)
+    this.#admit(handshake)
+    const closed = { fail: () => stream.fail(new RpcStatusError(rpcStatus.unavailable, shutdownMessage)) }
     this.#incoming.add(closed)
     stream.signal.addEventListener('abort', () => this.#incoming.delete(closed))
-    return introduction
+    return handshake
   }
 }
 

@@ -1,4 +1,16 @@
-import { type FieldBudget, type MessageCodec, type MethodDefinition, RpcStatusError, rpcStatus } from '@stratakv/core'
+import {
+  type FieldBudget,
+  type MessageCodec,
+  type MethodDefinition,
+  putVarint,
+  RpcStatusError,
+  rpcStatus,
+  VarintCursor,
+  varintBytes,
+  varintOverflow,
+  varintTruncated,
+  varintUnsafe,
+} from '@stratakv/core'
 
 /*
  * Messages between stores are opaque here, so the three methods of TiKV's service that carry them are defined over bytes. On the wire they
@@ -8,12 +20,6 @@ import { type FieldBudget, type MessageCodec, type MethodDefinition, RpcStatusEr
 /** Protobuf's wire type 2: a length, then that many bytes. */
 const lengthDelimited = 2
 
-function varintBytes(value: number): number {
-  let count = 1
-  for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 0x80)) count++
-  return count
-}
-
 /** Encodes bytes fields, in the order given. */
 function encodeFields(fields: readonly (readonly [number: number, value: Uint8Array])[]): Uint8Array {
   let length = 0
@@ -22,9 +28,7 @@ function encodeFields(fields: readonly (readonly [number: number, value: Uint8Ar
   let at = 0
   for (const [number, value] of fields) {
     out[at++] = (number << 3) | lengthDelimited
-    let rest = value.length
-    for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) out[at++] = (rest & 0x7f) | 0x80
-    out[at++] = rest
+    at = putVarint(out, at, value.length)
     out.set(value, at)
     at += value.length
   }
@@ -40,33 +44,30 @@ function decodeFields(
   budget: FieldBudget | undefined,
   take: (number: number, value: Uint8Array) => void,
 ): void {
-  let at = 0
+  const cursor = new VarintCursor().reset(bytes, 0, bytes.length)
   const varint = (): number => {
-    let value = 0
-    for (let scale = 1; scale <= 2 ** 63; scale *= 0x80) {
-      if (at >= bytes.length) throw malformed('truncated varint')
-      const byte = bytes[at++]!
-      value += (byte & 0x7f) * scale
-      if (byte < 0x80) return value
-    }
-    throw malformed('varint too long')
+    const value = cursor.next()
+    if (value === varintTruncated) throw malformed('truncated varint')
+    if (value === varintOverflow) throw malformed('varint too long')
+    // Valid in a field that is skipped, and too large for a tag or a length.
+    return value === varintUnsafe ? Number.POSITIVE_INFINITY : value
   }
-  while (at < bytes.length) {
+  while (cursor.at < bytes.length) {
     budget?.take(1)
     const tag = varint()
     const wireType = tag % 8
     const number = Math.floor(tag / 8)
     if (wireType === 0) varint()
-    else if (wireType === 1) at += 8
-    else if (wireType === 5) at += 4
+    else if (wireType === 1) cursor.at += 8
+    else if (wireType === 5) cursor.at += 4
     else if (wireType === lengthDelimited) {
       const length = varint()
-      if (length > bytes.length - at) throw malformed('truncated field')
-      take(number, bytes.subarray(at, at + length))
-      at += length
+      if (length > bytes.length - cursor.at) throw malformed('truncated field')
+      take(number, bytes.subarray(cursor.at, cursor.at + length))
+      cursor.at += length
     } else throw malformed(`unsupported wire type ${wireType}`)
   }
-  if (at > bytes.length) throw malformed('truncated field')
+  if (cursor.at > bytes.length) throw malformed('truncated field')
 }
 
 function malformed(detail: string): RpcStatusError {

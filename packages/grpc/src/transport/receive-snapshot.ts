@@ -1,4 +1,4 @@
-import { RpcStatusError, type RpcStream, rpcStatus, SnapshotCutError, type StoreId } from '@stratakv/core'
+import { RpcStatusError, type RpcStream, rpcStatus, SnapshotInterruptedError, type StoreId } from '@stratakv/core'
 import type { RawSnapshotChunk } from './raw-messages.ts'
 
 /** Number of buffered chunks at which the sender gets backpressure. */
@@ -7,30 +7,30 @@ const maxBufferedCount = 4
 export interface IncomingSnapshot {
   readonly header: Promise<Uint8Array>
   readonly chunks: AsyncIterable<Uint8Array>
-  /** Ends the snapshot as incomplete: `header` rejects, or `chunks` throws, with SnapshotCutError. */
-  cut(): void
+  /** Ends the snapshot as incomplete: `header` rejects, or `chunks` throws, with SnapshotInterruptedError. */
+  abort(): void
 }
 
 /**
- * Reads a snapshot from a stream of chunks, with backpressure. `chunks` throws SnapshotCutError if the stream ends
+ * Reads a snapshot from a stream of chunks, with backpressure. `chunks` throws SnapshotInterruptedError if the stream ends
  * early.
  */
 export function incomingSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>, from: StoreId): IncomingSnapshot {
   const buffer: Uint8Array[] = []
   let end: 'none' | 'complete' | 'aborted' = 'none'
   let wake = (): void => {}
-  let takeHeader: (header: Uint8Array) => void
-  let refuseHeader: (error: Error) => void
+  let resolveHeader: (header: Uint8Array) => void
+  let rejectHeader: (error: Error) => void
   const header = new Promise<Uint8Array>((resolve, reject) => {
-    takeHeader = resolve
-    refuseHeader = reject
+    resolveHeader = resolve
+    rejectHeader = reject
   })
   header.catch(() => {})
   let hasHeader = false
   const finish = (how: 'complete' | 'aborted'): void => {
     if (end !== 'none') return
     end = hasHeader ? how : 'aborted'
-    if (!hasHeader) refuseHeader(new SnapshotCutError(from))
+    if (!hasHeader) rejectHeader(new SnapshotInterruptedError(from))
     wake()
   }
   stream.onMessage(({ message, data }) => {
@@ -41,7 +41,7 @@ export function incomingSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>
         return
       }
       hasHeader = true
-      takeHeader(message)
+      resolveHeader(message)
     }
     if (data !== undefined) buffer.push(data)
     if (message === undefined && data === undefined) finish('complete')
@@ -58,7 +58,7 @@ export function incomingSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>
         if (buffer.length < maxBufferedCount) stream.resume()
         yield next
       } else if (end === 'complete') return
-      else if (end === 'aborted') throw new SnapshotCutError(from)
+      else if (end === 'aborted') throw new SnapshotInterruptedError(from)
       else {
         await new Promise<void>((ready) => {
           wake = ready
@@ -66,5 +66,5 @@ export function incomingSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>
       }
     }
   }
-  return { header, chunks: chunks(), cut: () => finish('aborted') }
+  return { header, chunks: chunks(), abort: () => finish('aborted') }
 }

@@ -6,8 +6,8 @@ import {
   type SnapshotChunks,
   type SnapshotOutcome,
 } from '@stratakv/core'
-import type { ByteRate } from './byte-rate.ts'
-import { type Introduction, introductionHeaders } from './introduction.ts'
+import type { ByteRateLimiter } from './byte-rate-limiter.ts'
+import { type Handshake, handshakeHeaders } from './handshake.ts'
 import { endOfSnapshot, snapshotMethod } from './raw-messages.ts'
 
 /** A transfer without progress for this long is cancelled. Until then it holds a sending slot, and Raft sends nothing to the peer. */
@@ -15,7 +15,7 @@ const maxStallMs = 600_000
 
 export interface SnapshotToSend {
   readonly address: string
-  readonly introduction: Introduction
+  readonly handshake: Handshake
   readonly header: Uint8Array
   readonly content: SnapshotChunks
   /** Aborted when this side closes. */
@@ -28,23 +28,23 @@ export interface SnapshotToSend {
  */
 export function sendSnapshot(
   { rpc, clock }: { readonly rpc: Rpc; readonly clock: Clock },
-  rate: ByteRate,
+  rate: ByteRateLimiter,
   snapshot: SnapshotToSend,
 ): Promise<SnapshotOutcome> {
-  const { address, introduction, header, content, signal } = snapshot
+  const { address, handshake, header, content, signal } = snapshot
   return new Promise((resolve) => {
-    const stream = rpc.stream(address, snapshotMethod, { metadata: introductionHeaders(introduction) })
-    let isOver = false
-    let isAnswered = false
-    let onRoom = (): void => {}
+    const stream = rpc.stream(address, snapshotMethod, { metadata: handshakeHeaders(handshake) })
+    let isFinished = false
+    let isAcknowledged = false
+    let onDrained = (): void => {}
     const chunks = content.open()[Symbol.asyncIterator]()
     const finish = (outcome: SnapshotOutcome): void => {
-      if (isOver) return
-      isOver = true
+      if (isFinished) return
+      isFinished = true
       stall.cancel()
       signal.removeEventListener('abort', abort)
-      onRoom()
-      if (outcome !== 'taken') stream.cancel()
+      onDrained()
+      if (outcome !== 'accepted') stream.cancel()
       // Not awaited: the source may hang.
       chunks.return?.().catch(() => {})
       resolve(outcome)
@@ -53,28 +53,28 @@ export function sendSnapshot(
     let stall = armStall()
     const abort = (): void => finish('closed')
     signal.addEventListener('abort', abort)
-    stream.onDrain(() => onRoom())
+    stream.onDrain(() => onDrained())
     stream.onMessage(() => {
-      isAnswered = true
+      isAcknowledged = true
     })
-    stream.onEnd((error) => finish(error === undefined && isAnswered ? 'taken' : outcomeOf(error)))
+    stream.onEnd((error) => finish(error === undefined && isAcknowledged ? 'accepted' : outcomeOf(error)))
 
     const run = async (): Promise<void> => {
-      let hasRoom = stream.write({ message: header })
+      let hasCapacity = stream.write({ message: header })
       for (;;) {
-        if (!hasRoom) {
+        if (!hasCapacity) {
           await new Promise<void>((ready) => {
-            onRoom = ready
+            onDrained = ready
           })
         }
-        if (isOver) return
+        if (isFinished) return
         const next = await chunks.next()
-        if (isOver || next.done === true) break
+        if (isFinished || next.done === true) break
         stall.cancel()
         await rate.take(next.value.length)
-        if (isOver) return
+        if (isFinished) return
         stall = armStall()
-        hasRoom = stream.write({ data: next.value })
+        hasCapacity = stream.write({ data: next.value })
       }
       stream.write(endOfSnapshot)
       stream.halfClose()
@@ -87,6 +87,6 @@ export function sendSnapshot(
 function outcomeOf(error: RpcStatusError | undefined): SnapshotOutcome {
   if (error?.status === rpcStatus.resourceExhausted) return 'busy'
   return error?.status === rpcStatus.failedPrecondition || error?.status === rpcStatus.aborted
-    ? 'refused'
+    ? 'rejected'
     : 'unreachable'
 }

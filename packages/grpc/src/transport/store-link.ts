@@ -10,7 +10,7 @@ import {
   type Timer,
 } from '@stratakv/core'
 import { NotStrataKvError } from './errors.ts'
-import { checkIntroduction, type Introduction, introduceMethod, introductionHeaders } from './introduction.ts'
+import { checkHandshake, type Handshake, handshakeHeaders, handshakeMethod } from './handshake.ts'
 import { batchRaftMethod } from './raw-messages.ts'
 
 export interface StoreLinkDeps {
@@ -38,7 +38,7 @@ export interface StoreLinkOptions {
 }
 
 /** Minimum backoff for a store that sends to us but cannot be reached, for example because its address is wrong. */
-const minSilenceMs = 100
+const minRetryIntervalMs = 100
 
 type BatchStream = RpcCallStream<readonly Uint8Array[], Uint8Array>
 
@@ -49,7 +49,7 @@ type BatchStream = RpcCallStream<readonly Uint8Array[], Uint8Array>
 export class StoreLink {
   readonly #deps: StoreLinkDeps
   readonly #options: StoreLinkOptions
-  readonly #introduction: Introduction
+  readonly #handshake: Handshake
   #queue: Uint8Array[] = []
   #queuedBytes = 0
   #state: 'idle' | 'connecting' | 'open' | 'backoff' | 'closed' = 'idle'
@@ -60,13 +60,13 @@ export class StoreLink {
   /** Failures since a stream last stayed open for at least `maxBackoffMs`. */
   #failureCount = 0
   #timer: Timer | undefined
-  #silentSince: Instant = 0
+  #backoffStartedAt: Instant = 0
   /** Whether the other store has sent anything during this backoff. */
-  #isHeard = false
+  #hasSeenActivity = false
 
-  constructor(deps: StoreLinkDeps, introduction: Introduction, options: StoreLinkOptions) {
+  constructor(deps: StoreLinkDeps, handshake: Handshake, options: StoreLinkOptions) {
     this.#deps = deps
-    this.#introduction = introduction
+    this.#handshake = handshake
     this.#options = options
   }
 
@@ -102,10 +102,10 @@ export class StoreLink {
    * Called when a message arrives from the other store. It is evidently up, so the backoff is cut short, however many
    * attempts have failed.
    */
-  heard(): void {
-    if (this.#state !== 'backoff' || this.#isHeard) return
-    this.#isHeard = true
-    this.#beSilentUntil(this.#silentSince + minSilenceMs)
+  onActivity(): void {
+    if (this.#state !== 'backoff' || this.#hasSeenActivity) return
+    this.#hasSeenActivity = true
+    this.#backOffUntil(this.#backoffStartedAt + minRetryIntervalMs)
   }
 
   close(): void {
@@ -143,11 +143,11 @@ export class StoreLink {
 
   async #open(): Promise<void> {
     const { rpc, resolve } = this.#deps
-    const address = await resolve(this.#introduction.to)
+    const address = await resolve(this.#handshake.to)
     if (this.#state !== 'connecting') return
-    await introduce(rpc, address, this.#introduction)
+    await performHandshake(rpc, address, this.#handshake)
     if (this.#state !== 'connecting') return
-    const stream = rpc.stream(address, batchRaftMethod, { metadata: introductionHeaders(this.#introduction) })
+    const stream = rpc.stream(address, batchRaftMethod, { metadata: handshakeHeaders(this.#handshake) })
     stream.onMessage(() => {})
     stream.onDrain(() => {
       this.#isFull = false
@@ -178,19 +178,19 @@ export class StoreLink {
     const backoffMs = Math.min(maxBackoffMs, minBackoffMs * 2 ** this.#failureCount++)
     // Jitter between half and all of `backoffMs`, so that the stores do not all reconnect at once.
     const waitMs = backoffMs / 2 + (this.#deps.random.uint32() / 2 ** 32) * (backoffMs / 2)
-    this.#silentSince = this.#deps.clock.now()
-    this.#isHeard = false
-    this.#beSilentUntil(this.#silentSince + waitMs)
+    this.#backoffStartedAt = this.#deps.clock.now()
+    this.#hasSeenActivity = false
+    this.#backOffUntil(this.#backoffStartedAt + waitMs)
     this.#deps.onDown(error, openMs, isFirst)
   }
 
-  #beSilentUntil(end: Instant): void {
+  #backOffUntil(end: Instant): void {
     const { clock } = this.#deps
     this.#timer?.cancel()
-    const restMs = end - clock.now()
-    if (restMs <= 0) this.#state = 'idle'
+    const remainingMs = end - clock.now()
+    if (remainingMs <= 0) this.#state = 'idle'
     else {
-      this.#timer = clock.after(restMs, () => {
+      this.#timer = clock.after(remainingMs, () => {
         if (this.#state === 'backoff') this.#state = 'idle'
       })
     }
@@ -204,20 +204,20 @@ export class StoreLink {
 }
 
 /** A slow handshake delays only this link. */
-const introduceMs = 5000
+const handshakeTimeoutMs = 5000
 
 /**
  * Exchanges handshakes with the store at `address` and validates its response.
  * @throws RpcStatusError (FAILED_PRECONDITION if a different store responds), NotStrataKvError
  */
-export async function introduce(rpc: Rpc, address: string, own: Introduction): Promise<void> {
-  let answer: Introduction
+export async function performHandshake(rpc: Rpc, address: string, own: Handshake): Promise<void> {
+  let response: Handshake
   try {
     // Skip the channel's backoff: links have their own, which ends early when the other store sends something.
-    answer = await rpc.unary(address, introduceMethod, own, { timeoutMs: introduceMs, skipsBackoff: true })
+    response = await rpc.unary(address, handshakeMethod, own, { timeoutMs: handshakeTimeoutMs, skipBackoff: true })
   } catch (error) {
     if (!(error instanceof RpcStatusError) || error.status !== rpcStatus.unimplemented) throw error
     throw new NotStrataKvError(own.to, address, { cause: error })
   }
-  checkIntroduction({ clusterId: own.clusterId, storeId: own.from }, answer)
+  checkHandshake({ clusterId: own.clusterId, storeId: own.from }, response)
 }

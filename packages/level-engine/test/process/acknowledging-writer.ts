@@ -10,7 +10,7 @@ import { ClassicLevel } from 'classic-level'
 const [scenario, path] = process.argv.slice(2) as ['engine' | 'leveldb alone', string]
 const memtableBytes = MiB(1)
 
-function say(word: 'ACK' | 'WROTE', what: string): void {
+function print(word: 'ACK' | 'WROTE', what: string): void {
   writeSync(1, `${word} ${what}\n`)
 }
 
@@ -28,27 +28,27 @@ if (scenario === 'engine') {
   const engine = await openLevelEngine({ path, memtableBytes })
   for (let index = 0; index < 10; index++) {
     await engine.write([put(index, 100)], { sync: true })
-    say('ACK', `synced write ${index}`)
+    print('ACK', `synced write ${index}`)
   }
   await engine.write([put(20, 100)], { sync: false })
-  say('WROTE', 'unsynced write')
+  print('WROTE', 'unsynced write')
   await engine.syncWal()
-  say('ACK', 'syncWal in one log')
+  print('ACK', 'syncWal in one log')
   await engine.write(aboveOneMemtable, { sync: false })
   await engine.write([put(21, 100)], { sync: false })
-  say('WROTE', 'unsynced writes in two logs')
+  print('WROTE', 'unsynced writes in two logs')
   await engine.syncWal()
-  say('ACK', 'syncWal after a switch')
+  print('ACK', 'syncWal after a switch')
   await engine.write(aboveOneMemtable, { sync: false })
   await engine.write([put(22, 100)], { sync: true })
-  say('ACK', 'synced write that switched')
+  print('ACK', 'synced write that switched')
   await Promise.all(Array.from({ length: 50 }, (_, index) => engine.write([put(index, 10)], { sync: index === 0 })))
-  say('WROTE', 'group')
+  print('WROTE', 'group')
   await engine.syncWal()
-  say('ACK', 'group')
+  print('ACK', 'group')
   await engine.write(aboveOneMemtable, { sync: false })
   await engine.deleteRange('default', emptyBytes, emptyBytes, { sync: true })
-  say('ACK', 'synced delete range')
+  print('ACK', 'synced delete range')
   await engine.close()
 } else {
   const db = new ClassicLevel<Uint8Array, Uint8Array>(path, {
@@ -59,6 +59,6 @@ if (scenario === 'engine') {
   await db.open()
   await db.batch(aboveOneMemtable.map((change) => ({ type: 'put', key: change.key, value: new Uint8Array(KiB(16)) })))
   await db.put(Uint8Array.of(1), Uint8Array.of(1), { sync: true })
-  say('WROTE', 'unsynced batch, then a synced put in the next log')
+  print('WROTE', 'unsynced batch, then a synced put in the next log')
   await db.close()
 }

@@ -4,7 +4,7 @@ type TracedCall =
   | { readonly kind: 'print'; readonly text: string }
 
 /** A line that the traced process printed, and the state of the logs at that point. */
-export interface SaidMoment {
+export interface TraceCheckpoint {
   readonly text: string
   /** Logs that have not been removed and have unsynced bytes. */
   readonly unsyncedLogs: readonly string[]
@@ -14,34 +14,34 @@ export interface SaidMoment {
 
 /** What happened to the log files during a trace. */
 export interface SyncTrace {
-  readonly moments: readonly SaidMoment[]
+  readonly checkpoints: readonly TraceCheckpoint[]
   /** All logs that were written to, in order. */
   readonly logs: readonly string[]
   /** Logs that had unsynced bytes at the end, or when they were removed. */
-  readonly neverCovered: readonly string[]
+  readonly neverSynced: readonly string[]
 }
 
 /** Reads the output of `strace -f -y`, which shows the path of each descriptor. */
 export function readSyncTrace(lines: readonly string[]): SyncTrace {
   const unsynced = new Set<string>()
-  const neverCovered = new Set<string>()
+  const neverSynced = new Set<string>()
   const logs = new Set<string>()
-  const moments: SaidMoment[] = []
+  const checkpoints: TraceCheckpoint[] = []
   let logWriteCount = 0
   for (const call of completedCalls(lines)) {
-    if (call.kind === 'print') moments.push({ text: call.text, unsyncedLogs: [...unsynced], logWriteCount })
+    if (call.kind === 'print') checkpoints.push({ text: call.text, unsyncedLogs: [...unsynced], logWriteCount })
     else if (call.kind === 'write log') {
       logWriteCount++
       unsynced.add(call.log)
       logs.add(call.log)
     } else {
       // A removed log is not counted as unsynced: LevelDB removes a log only after it has synced the table with the same data.
-      if (call.kind === 'remove log' && unsynced.has(call.log)) neverCovered.add(call.log)
+      if (call.kind === 'remove log' && unsynced.has(call.log)) neverSynced.add(call.log)
       unsynced.delete(call.log)
     }
   }
-  for (const log of unsynced) neverCovered.add(log)
-  return { moments, logs: [...logs], neverCovered: [...neverCovered] }
+  for (const log of unsynced) neverSynced.add(log)
+  return { checkpoints, logs: [...logs], neverSynced: [...neverSynced] }
 }
 
 /** The system calls in order. A write counts from its beginning and a sync only from its end, so that no engine looks better than it is. */

@@ -37,18 +37,18 @@ export function* gcKey(
   checkArgument('maxWriteBytes', maxWriteBytes, is.anyNumber)
   let foundCount = 0
   let deletedCount = 0
-  let decided = false
+  let hasFoundNewest = false
   let deleteMarker: Timestamp | undefined
   let version = yield* wait(reader.seekWrite(key, safePoint))
   while (version !== undefined) {
     if (txn.writeBytes >= maxWriteBytes) return { foundCount, deletedCount, isComplete: false }
     foundCount++
     const { commitTs, write } = version
-    if (decided || write.kind === 'lock' || write.kind === 'rollback') {
+    if (hasFoundNewest || write.kind === 'lock' || write.kind === 'rollback') {
       removeVersion(txn, key, version)
       deletedCount++
     } else {
-      decided = true
+      hasFoundNewest = true
       if (write.kind === 'delete') deleteMarker = commitTs
     }
     version = yield* wait(reader.nextWrite(key))

@@ -15,7 +15,7 @@ import type { VersionedWrite } from '../write-record.ts'
 import { type CommitTimestamps, later } from './prewrite.ts'
 
 /** What to return for each locked key (kvrpcpb's `check_existence` and `return_values`). */
-export type LockQuestion = 'nothing' | 'existence' | 'value'
+export type LockReturnMode = 'nothing' | 'existence' | 'value'
 
 /** Properties shared by all keys of one lock request. */
 export interface PessimisticLockProperties {
@@ -26,7 +26,7 @@ export interface PessimisticLockProperties {
   /** The transaction has seen all commits up to this timestamp. A newer version of a key is a conflict. */
   readonly forUpdateTs: Timestamp
   readonly minCommitTs: Timestamp
-  readonly question: LockQuestion
+  readonly returns: LockReturnMode
   /** Do not acquire a new lock on a key that has no value. Default: false. */
   readonly locksOnlyIfExists?: boolean
 }
@@ -43,15 +43,15 @@ export interface PessimisticLockOutcome {
   readonly value: Uint8Array | undefined
 }
 
-/** Run-time check for arguments of type {@link LockQuestion}. */
-export const lockQuestionCheck = is.keyOf<LockQuestion>({ value: true, nothing: true, existence: true })
+/** Run-time check for arguments of type {@link LockReturnMode}. */
+export const lockReturnModeCheck = is.keyOf<LockReturnMode>({ value: true, nothing: true, existence: true })
 const pessimisticLockPropertiesCheck = is.having<PessimisticLockProperties>({
   startTs: is.bigint,
   primary: is.bytes,
   lockTtlMs: is.anyNumber,
   forUpdateTs: is.bigint,
   minCommitTs: is.bigint,
-  question: lockQuestionCheck,
+  returns: lockReturnModeCheck,
   locksOnlyIfExists: is.optional(is.boolean),
 })
 const timestampsCheck = is.implementing('CommitTimestamps', 'updateMaxTs')
@@ -76,8 +76,8 @@ export function* acquirePessimisticLock(
   checkArgument('timestamps', timestamps, timestampsCheck)
   checkBytes('key', key)
   checkArgument('mustNotExist', mustNotExist, is.boolean)
-  const { startTs, forUpdateTs, question, locksOnlyIfExists = false } = properties
-  const needsData = mustNotExist || locksOnlyIfExists || question !== 'nothing'
+  const { startTs, forUpdateTs, returns, locksOnlyIfExists = false } = properties
+  const needsData = mustNotExist || locksOnlyIfExists || returns !== 'nothing'
   // Returning data counts as a read at `forUpdateTs`: no calculated commit may appear below it later.
   if (needsData) timestamps.updateMaxTs(forUpdateTs)
 
@@ -88,7 +88,7 @@ export function* acquirePessimisticLock(
     // The lock rules out a write conflict. But the request that took it may not have checked for existence (tikv#14037).
     const data = needsData ? yield* reader.dataWriteSteps(key, forUpdateTs) : undefined
     if (mustNotExist && data?.write.kind === 'put') throw new AlreadyExistError(decodeKey(key))
-    return yield* outcome(reader, key, question, data, newerLock(properties, present))
+    return yield* outcome(reader, key, returns, data, newerLock(properties, present))
   }
 
   const newest = yield* wait(reader.seekWrite(key, maxTimestamp))
@@ -104,7 +104,7 @@ export function* acquirePessimisticLock(
   const data = needsData ? yield* reader.newestDataSteps(key, newest) : undefined
   if (mustNotExist && data?.write.kind === 'put') throw new AlreadyExistError(decodeKey(key))
   const takesLock = !locksOnlyIfExists || data?.write.kind === 'put'
-  return yield* outcome(reader, key, question, data, takesLock ? newLock(properties) : undefined)
+  return yield* outcome(reader, key, returns, data, takesLock ? newLock(properties) : undefined)
 }
 
 /**
@@ -122,12 +122,12 @@ function* checkRollback(reader: MvccReader, startTs: Timestamp, key: Uint8Array,
 function* outcome(
   reader: MvccReader,
   key: Uint8Array,
-  question: LockQuestion,
+  returns: LockReturnMode,
   data: VersionedWrite | undefined,
   lock: MemoryLock | undefined,
 ): Steps<PessimisticLockOutcome> {
-  if (question === 'nothing' || data?.write.kind !== 'put') return { lock, exists: false, value: undefined }
-  const value = question === 'value' ? yield* wait(reader.loadValue(key, data.write)) : undefined
+  if (returns === 'nothing' || data?.write.kind !== 'put') return { lock, exists: false, value: undefined }
+  const value = returns === 'value' ? yield* wait(reader.loadValue(key, data.write)) : undefined
   return { lock, exists: true, value }
 }
 

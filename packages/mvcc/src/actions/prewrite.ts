@@ -31,9 +31,9 @@ export interface KeyMutation {
   readonly assertion: MutationAssertion
   /** The client claims that the transaction holds a pessimistic lock on the key. */
   readonly isPessimisticLock: boolean
-  /** In a pessimistic transaction: the key is not locked, and is checked as in an optimistic one (DO_CONSTRAINT_CHECK). Absent: false. */
+  /** In a pessimistic transaction: the key is not locked, and is checked as in an optimistic one (DO_CONSTRAINT_CHECK). Default: false. */
   readonly checksConstraints?: boolean | undefined
-  /** A pessimistic lock with another for_update_ts counts as lost (PrewriteRequest.for_update_ts_constraints). Absent: not checked. */
+  /** A pessimistic lock with another for_update_ts counts as lost (PrewriteRequest.for_update_ts_constraints). Default: not checked. */
   readonly expectedForUpdateTs?: Timestamp | undefined
 }
 
@@ -41,7 +41,7 @@ export interface KeyMutation {
 export type AssertionLevel = 'off' | 'fast' | 'strict'
 
 /**
- * Where the commit timestamp comes from: the client gets it from the placement driver for a second phase, or the prewrite calculates it.
+ * Where the commit timestamp comes from: the client gets it from PD for a second phase, or the prewrite calculates it.
  */
 export type CommitKind =
   | { readonly type: 'two-phase' }
@@ -151,18 +151,18 @@ export function* prewriteKey(
   let newest: VersionedWrite | undefined | 'not-loaded' = 'not-loaded'
   if (present !== undefined) {
     checkOwner(present, properties, mutation)
-    if (present.kind !== 'pessimistic') return repeatedAnswer(present, properties)
+    if (present.kind !== 'pessimistic') return duplicateMinCommitTs(present, properties)
     if (mutation.expectedForUpdateTs !== undefined && mutation.expectedForUpdateTs !== present.forUpdateTs) {
       throw new PessimisticLockNotFoundError(startTs, decodeKey(mutation.key))
     }
   } else if (mutation.isPessimisticLock) {
     newest = yield* amendPessimisticLock(reader, properties, mutation)
   } else if (mode.type === 'pessimistic') {
-    yield* checkUndecided(reader, properties, mutation.key)
+    yield* checkNoCommitRecord(reader, properties, mutation.key)
   }
   if (!skipsConstraintCheck(mode, mutation)) newest = yield* checkNewer(reader, properties, mutation, mustNotExist)
   yield* checkAssertion(reader, properties, mutation, mustNotExist, newest)
-  if (mutation.kind === 'check-not-exists') return checkedAnswer(properties, secondaries)
+  if (mutation.kind === 'check-not-exists') return checkOnlyMinCommitTs(properties, secondaries)
   return putLock(txn, properties, timestamps, mutation, present, secondaries)
 }
 
@@ -184,7 +184,7 @@ function checkOwner(lock: Lock, { startTs, mode }: PrewriteProperties, mutation:
  * exception, because it would commit all keys except this one, whose lock is already persisted. Returning 0 makes it
  * fall back to two-phase commit.
  */
-function repeatedAnswer(lock: Lock, { commitKind }: PrewriteProperties): Timestamp {
+function duplicateMinCommitTs(lock: Lock, { commitKind }: PrewriteProperties): Timestamp {
   return lock.useAsyncCommit && commitKind.type !== 'one-phase' ? lock.minCommitTs : 0n
 }
 
@@ -192,7 +192,7 @@ function repeatedAnswer(lock: Lock, { commitKind }: PrewriteProperties): Timesta
  * Minimum commit timestamp for a key that was only checked. The commit does not change the key, so it need not be above
  * the key's readers.
  */
-function checkedAnswer(
+function checkOnlyMinCommitTs(
   { startTs, minCommitTs, commitKind }: PrewriteProperties,
   secondaries: readonly Uint8Array[] | undefined,
 ): Timestamp {
@@ -225,7 +225,11 @@ function* amendPessimisticLock(
  * Rejects a late prewrite of a key without a pessimistic lock, whose transaction has already ended there. With async commit, a new lock
  * would commit the key a second time. `is_retry_request` cannot detect this, because the first attempt may arrive last (tikv#15658).
  */
-function* checkUndecided(reader: MvccReader, { startTs, primary }: PrewriteProperties, key: Uint8Array): Steps<void> {
+function* checkNoCommitRecord(
+  reader: MvccReader,
+  { startTs, primary }: PrewriteProperties,
+  key: Uint8Array,
+): Steps<void> {
   const record = yield* reader.commitRecordSteps(key, startTs)
   if (record.type !== 'none') throw new WriteConflictError(startTs, startTs, record.commitTs, decodeKey(key), primary)
 }

@@ -28,21 +28,21 @@ export type TxnStatus =
    */
   | { readonly type: 'pessimistic-rolled-back' }
 
-export interface TxnStatusQuestion {
+export interface CheckTxnStatusOptions {
   /** The caller's read timestamp. `maxTimestamp`: it reads the latest version. 0: do not push `minCommitTs`. */
   readonly callerStartTs: Timestamp
-  /** Current time, to be compared with the lock's time to live. */
+  /** Current time, to be compared with the lock's TTL. */
   readonly currentTs: Timestamp
   readonly rollbackIfNotExist: boolean
   /** Treat an async-commit transaction as an ordinary one: the caller knows that it has fallen back to two phases. */
   readonly forceSyncCommit: boolean
   /** The caller is resolving a pessimistic lock. */
   readonly resolvingPessimisticLock: boolean
-  /** Check that the lock on the key is a primary lock, and throw PrimaryMismatchError otherwise. Absent: false. */
+  /** Check that the lock on the key is a primary lock, and throw PrimaryMismatchError otherwise. Default: false. */
   readonly verifyIsPrimary?: boolean
 }
 
-const txnStatusQuestionCheck = is.having<TxnStatusQuestion>({
+const checkTxnStatusOptionsCheck = is.having<CheckTxnStatusOptions>({
   callerStartTs: is.bigint,
   currentTs: is.bigint,
   rollbackIfNotExist: is.boolean,
@@ -61,20 +61,20 @@ export function* checkTxnStatus(
   reader: MvccReader,
   txn: MvccTxn,
   key: Uint8Array,
-  question: TxnStatusQuestion,
+  options: CheckTxnStatusOptions,
 ): Steps<TxnStatus> {
   checkArgument('reader', reader, mvccReaderCheck)
   checkArgument('txn', txn, mvccTxnCheck)
   checkBytes('key', key)
-  checkArgument('question', question, txnStatusQuestionCheck)
+  checkArgument('options', options, checkTxnStatusOptionsCheck)
   const lock = yield* wait(reader.loadLock(key))
-  const { resolvingPessimisticLock, verifyIsPrimary = false } = question
-  const action = question.rollbackIfNotExist ? 'protected-rollback' : 'throw'
+  const { resolvingPessimisticLock, verifyIsPrimary = false } = options
+  const action = options.rollbackIfNotExist ? 'protected-rollback' : 'throw'
   if (lock === undefined || lock.startTs !== txn.startTs) {
     return yield* checkMissingLock(reader, txn, key, lock, action, resolvingPessimisticLock)
   }
   if (isEncodedFrom(key, lock.primary) || !(verifyIsPrimary || resolvingPessimisticLock)) {
-    return yield* checkPresentLock(reader, txn, key, lock, question)
+    return yield* checkPresentLock(reader, txn, key, lock, options)
   }
   // A pessimistic transaction picks a new primary when its first lock request fails, so either the caller's lock or this one is stale.
   // Rolling back a secondary here would undo a part of a transaction that may be committed (tikv#14637). Older clients do not know
@@ -93,15 +93,15 @@ function* checkPresentLock(
   txn: MvccTxn,
   key: Uint8Array,
   lock: Lock,
-  question: TxnStatusQuestion,
+  options: CheckTxnStatusOptions,
 ): Steps<TxnStatus> {
   // Whether an async-commit transaction is committed depends on all of its locks. The primary alone is not enough.
-  if (lock.useAsyncCommit && !question.forceSyncCommit) {
+  if (lock.useAsyncCommit && !options.forceSyncCommit) {
     return { type: 'uncommitted', lock: lockInfo(key, lock), minCommitTs: 'unchanged' }
   }
-  const { callerStartTs, currentTs } = question
+  const { callerStartTs, currentTs } = options
   if (isExpired(lock, currentTs)) {
-    if (question.resolvingPessimisticLock && lock.kind === 'pessimistic') {
+    if (options.resolvingPessimisticLock && lock.kind === 'pessimistic') {
       txn.unlock(key)
       return { type: 'pessimistic-rolled-back' }
     }

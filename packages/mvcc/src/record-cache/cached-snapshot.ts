@@ -53,13 +53,13 @@ export class CachedSnapshot implements EngineSnapshot {
   readonly cache: CacheSource
   readonly engine: EngineSnapshot
   /** The snapshot includes all writes up to this sequence number, and possibly some later ones. */
-  readonly endedNumber: number
+  readonly completedSequence: number
   #isReleased = false
 
-  constructor(cache: CacheSource, engine: EngineSnapshot, endedNumber: number) {
+  constructor(cache: CacheSource, engine: EngineSnapshot, completedSequence: number) {
     this.cache = cache
     this.engine = engine
-    this.endedNumber = endedNumber
+    this.completedSequence = completedSequence
   }
 
   get isOpen(): boolean {
@@ -71,7 +71,7 @@ export class CachedSnapshot implements EngineSnapshot {
     const { records, lookups } = this.cache
     const known = this.cache.recordsOf(cf, key)
     const slot = known.slotOf(key)
-    const record = known.isUnchangedSince(this.endedNumber, slot) ? known.find(slot, key) : 'unknown'
+    const record = known.isUnchangedSince(this.completedSequence, slot) ? known.find(slot, key) : 'unknown'
     if (known === records.raw) {
       // The key has a timestamp, and the record is the newest one of all timestamps.
       const isSought = record !== 'unknown' && record !== 'none' && compareBytes(record.key, key) === 0
@@ -84,7 +84,7 @@ export class CachedSnapshot implements EngineSnapshot {
     lookups.add(1, cf, 'miss')
     return chain(this.engine.get(cf, key), (value) => {
       // There may have been writes during the read. The snapshot does not have them.
-      if (known.isUnchangedSince(this.endedNumber, slot)) known.learn(slot, key, value)
+      if (known.isUnchangedSince(this.completedSequence, slot)) known.insert(slot, key, value)
       return value
     })
   }
@@ -115,7 +115,7 @@ export class CachedSnapshot implements EngineSnapshot {
     return new OrderedCursor(
       {
         order,
-        snapshotNumber: this.endedNumber,
+        snapshotSequence: this.completedSequence,
         isOpen: () => this.isOpen,
         openEngine: () => this.engine.iterate('default', own),
       },
@@ -172,11 +172,11 @@ class CachedVersionsCursor implements EngineIterator {
     if (key.length < timestampBytes) return this.#engine().seek(key)
     const records = this.#records
     const slot = records.slotOf(key)
-    const known = records.isUnchangedSince(this.#snapshot.endedNumber, slot) ? records.find(slot, key) : undefined
-    if (known === 'none') return this.#standOn(undefined)
+    const known = records.isUnchangedSince(this.#snapshot.completedSequence, slot) ? records.find(slot, key) : undefined
+    if (known === 'none') return this.#setCachedPosition(undefined)
     if (known === 'unknown') return this.#seekNewest(slot, key)
     if (known !== undefined && compareBytes(known.key, key) >= 0 && this.#isInBounds(known.key))
-      return this.#standOn(known)
+      return this.#setCachedPosition(known)
     this.#count('miss')
     return this.#engine().seek(key)
   }
@@ -236,7 +236,7 @@ class CachedVersionsCursor implements EngineIterator {
     return keyInRange(key, lowerBound, upperBound)
   }
 
-  #standOn(record: NewestRecord | undefined): boolean {
+  #setCachedPosition(record: NewestRecord | undefined): boolean {
     this.#count('hit')
     this.#isOnEngine = false
     this.#record = record
@@ -265,18 +265,18 @@ class CachedVersionsCursor implements EngineIterator {
     last.set(keyOf(key))
     // With narrower bounds, the first record within them need not be the newest one.
     if (!this.#isInBounds(first) || !this.#isInBounds(last)) return cursor.seek(key)
-    const land = () => {
-      const { endedNumber } = this.#snapshot
+    const onSeek = () => {
+      const { completedSequence } = this.#snapshot
       const records = this.#records
       const isFound = cursor.valid && isVersionOf(cursor.key, keyOf(key))
       // There may have been writes during the seek. The snapshot does not have them.
-      if (records.isUnchangedSince(endedNumber, slot)) {
-        if (isFound) records.learn(slot, cursor.key, cursor.value)
-        else records.learn(slot, key, undefined)
+      if (records.isUnchangedSince(completedSequence, slot)) {
+        if (isFound) records.insert(slot, cursor.key, cursor.value)
+        else records.insert(slot, key, undefined)
       }
       return isFound && compareBytes(cursor.key, key) < 0 ? cursor.seek(key) : cursor.valid
     }
     const found = cursor.seek(first)
-    return isPromise(found) ? found.then(land) : land()
+    return isPromise(found) ? found.then(onSeek) : onSeek()
   }
 }

@@ -14,7 +14,7 @@ export interface NewestRecordsOptions {
   /** Memory limit for entries and slots. The least recently used entries are evicted first. */
   readonly maxBytes: number
   /** Also cache records on write, once `cacheWritesAbove` has been called. Default: records are cached only on read. */
-  readonly learnsWrites?: boolean
+  readonly cachesWrites?: boolean
 }
 
 /**
@@ -31,21 +31,21 @@ export class NewestRecords {
   readonly #slotMask: number
   /** Position in the ring of the entry that is in each slot. 0: none. */
   readonly #positions: Float64Array
-  readonly #writeNumbers: Float64Array
+  readonly #writeSequences: Float64Array
   /** The highest timestamp put to any key of each slot, rounded. Omitted unless records are cached on write. */
-  readonly #greatestPuts: Float64Array | undefined
+  readonly #maxPutTimestamps: Float64Array | undefined
   /** Timestamps above this are higher than those of all records that existed at startup. */
   #newSince = Number.POSITIVE_INFINITY
   /** The last write that may have changed any key. */
-  #forgottenAt = 0
+  #invalidatedAt = 0
 
-  constructor({ timestampBytes, maxBytes, learnsWrites = false }: NewestRecordsOptions) {
+  constructor({ timestampBytes, maxBytes, cachesWrites = false }: NewestRecordsOptions) {
     const slotCount = 2 ** Math.max(8, Math.floor(Math.log2(maxBytes / bytesPerSlot)))
-    if (learnsWrites) this.#greatestPuts = new Float64Array(slotCount)
+    if (cachesWrites) this.#maxPutTimestamps = new Float64Array(slotCount)
     this.#timestampBytes = timestampBytes
     this.#slotMask = slotCount - 1
     this.#positions = new Float64Array(slotCount)
-    this.#writeNumbers = new Float64Array(slotCount)
+    this.#writeSequences = new Float64Array(slotCount)
     this.#ring = new RecordRing(timestampBytes, maxBytes - slotCount * slotBytes)
   }
 
@@ -54,7 +54,7 @@ export class NewestRecords {
    * earlier puts to its slot. `timestamp` must be higher than those of all records that existed when this object was
    * created.
    */
-  learnWritesAbove(timestamp: Timestamp): void {
+  cacheWritesAbove(timestamp: Timestamp): void {
     this.#newSince = Number(timestamp)
   }
 
@@ -62,19 +62,19 @@ export class NewestRecords {
     return hashKey(key, key.length - this.#timestampBytes) & this.#slotMask
   }
 
-  /** True when no key of the slot was changed by a write after `writeNumber`. */
-  isUnchangedSince(writeNumber: number, slot: number): boolean {
-    return this.#writeNumbers[slot]! <= writeNumber && this.#forgottenAt <= writeNumber
+  /** True when no key of the slot was changed by a write after `writeSequence`. */
+  isUnchangedSince(writeSequence: number, slot: number): boolean {
+    return this.#writeSequences[slot]! <= writeSequence && this.#invalidatedAt <= writeSequence
   }
 
   /** The newest record of the key, `none` if it has no record, and `unknown` if there is no entry for it. */
   find(slot: number, key: Uint8Array): NewestRecord | 'none' | 'unknown' {
-    const place = this.#placeOf(slot, key)
+    const place = this.#indexOf(slot, key)
     if (place === undefined) return 'unknown'
     const position = this.#positions[place]!
     const record = this.#ring.read(position)
     // Reinsert an old entry on access, so that it is not evicted.
-    if (this.#ring.isOld(position)) this.learn(slot, record?.key ?? key, record?.value)
+    if (this.#ring.isOld(position)) this.insert(slot, record?.key ?? key, record?.value)
     return record ?? 'none'
   }
 
@@ -82,61 +82,61 @@ export class NewestRecords {
    * Caches the newest record of a key, including its timestamp. Without `value`, caches that the key has none. The
    * record must come from a snapshot for which `isUnchangedSince` is currently true.
    */
-  learn(slot: number, key: Uint8Array, value: Uint8Array | undefined): void {
-    const place = this.#placeOf(slot, key) ?? this.#olderPlace(slot)
+  insert(slot: number, key: Uint8Array, value: Uint8Array | undefined): void {
+    const place = this.#indexOf(slot, key) ?? this.#victimSlot(slot)
     this.#positions[place] = this.#ring.add(key, value)
   }
 
   /** To be called for each change, in the order in which they take effect, before any snapshot can see it. */
-  change(change: KeyChange, writeNumber: number): void {
+  change(change: KeyChange, writeSequence: number): void {
     const { key } = change
     if (key.length < this.#timestampBytes) return
     const slot = this.slotOf(key)
-    this.#writeNumbers[slot] = writeNumber
+    this.#writeSequences[slot] = writeSequence
     const isNewest = change.type === 'put' && this.#isNewestPut(slot, key)
-    const place = this.#placeOf(slot, key)
+    const place = this.#indexOf(slot, key)
     if (place === undefined) {
       // Otherwise an uncached key stays uncached, because it may have a newer record than this one.
-      if (isNewest) this.learn(slot, key, change.value)
+      if (isNewest) this.insert(slot, key, change.value)
       return
     }
     if (this.#timestampBytes === 0) {
-      this.learn(slot, key, change.type === 'put' ? change.value : undefined)
+      this.insert(slot, key, change.type === 'put' ? change.value : undefined)
       return
     }
     const order = this.#ring.compareVersion(this.#positions[place]!, key)
     // Greater keys have older timestamps. Only the newest record matters here.
     if (order > 0) return
-    if (change.type === 'put') this.learn(slot, key, change.value)
+    if (change.type === 'put') this.insert(slot, key, change.value)
     // The newest record was deleted, and the next one is unknown.
     else if (order === 0) this.#positions[place] = 0
   }
 
   /** Invalidates all entries, because the write with this sequence number may change any key. */
-  forgetAll(writeNumber: number): void {
+  invalidateAll(writeSequence: number): void {
     // A write may fail, and be reported here, while a later one is running.
-    this.#forgottenAt = Math.max(this.#forgottenAt, writeNumber)
+    this.#invalidatedAt = Math.max(this.#invalidatedAt, writeSequence)
     this.#positions.fill(0)
   }
 
   /** True when no key of the slot can have a record as new as this put. */
   #isNewestPut(slot: number, key: Uint8Array): boolean {
-    const greatestPuts = this.#greatestPuts
-    if (greatestPuts === undefined) return false
+    const maxPutTimestamps = this.#maxPutTimestamps
+    if (maxPutTimestamps === undefined) return false
     const timestamp = roundedTimestamp(key)
-    if (timestamp <= greatestPuts[slot]!) return false
-    greatestPuts[slot] = timestamp
+    if (timestamp <= maxPutTimestamps[slot]!) return false
+    maxPutTimestamps[slot] = timestamp
     return timestamp > this.#newSince
   }
 
   /** The slot that has the entry of the key. */
-  #placeOf(slot: number, key: Uint8Array): number | undefined {
+  #indexOf(slot: number, key: Uint8Array): number | undefined {
     if (this.#ring.holds(this.#positions[slot]!, key)) return slot
     return this.#ring.holds(this.#positions[slot ^ 1]!, key) ? slot ^ 1 : undefined
   }
 
   /** The slot for a new entry: of the two, the one that is empty or has the older entry. */
-  #olderPlace(slot: number): number {
+  #victimSlot(slot: number): number {
     return this.#positions[slot]! <= this.#positions[slot ^ 1]! ? slot : slot ^ 1
   }
 }

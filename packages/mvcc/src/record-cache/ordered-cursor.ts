@@ -11,12 +11,12 @@ import { isVersionOf, keyOf, versionsEnd } from '../key.ts'
 import type { VersionOrder } from './version-order.ts'
 
 /** Keys are inserted into the `VersionOrder` in batches of this size, which bounds a cursor's memory. */
-const maxLearnedCount = 256
+const maxPendingKeys = 256
 
 export interface OrderedCursorDeps {
   readonly order: VersionOrder
   /** The snapshot includes all writes up to this sequence number. */
-  readonly snapshotNumber: number
+  readonly snapshotSequence: number
   /** False when the snapshot or the cache is closed. */
   isOpen(): boolean
   /** Opens a cursor of the engine for the same options. */
@@ -41,7 +41,7 @@ export class OrderedCursor implements EngineIterator {
   /** The newest versions of consecutive keys that the cursor has found, in iteration order. */
   #found: Uint8Array[] = []
   #isDescending = false
-  #hasLeftOut = false
+  #hasSkipped = false
 
   constructor(deps: OrderedCursorDeps, { lowerBound = emptyBytes, upperBound = emptyBytes }: IterateOptions) {
     this.#deps = deps
@@ -49,8 +49,8 @@ export class OrderedCursor implements EngineIterator {
     this.#end = upperBound
   }
 
-  get leavesOut(): boolean {
-    return this.#hasLeftOut
+  get hasSkippedVersions(): boolean {
+    return this.#hasSkipped
   }
 
   get valid(): boolean {
@@ -72,49 +72,49 @@ export class OrderedCursor implements EngineIterator {
 
   seek(key: Uint8Array): MaybePromise<boolean> {
     this.#checkOpen()
-    this.#learn()
+    this.#flushToIndex()
     return this.#engine().seek(key)
   }
 
   seekForPrev(key: Uint8Array): MaybePromise<boolean> {
     this.#checkOpen()
-    this.#learn()
+    this.#flushToIndex()
     return this.#engine().seekForPrev(key)
   }
 
   seekToFirst(): MaybePromise<boolean> {
     this.#checkOpen()
-    this.#learn()
+    this.#flushToIndex()
     this.#isDescending = false
-    const { order, snapshotNumber } = this.#deps
-    const first = order.first(this.#start, this.#end, snapshotNumber)
-    if (first !== 'unknown') return this.#standOn(first)
+    const { order, snapshotSequence } = this.#deps
+    const first = order.first(this.#start, this.#end, snapshotSequence)
+    if (first !== 'unknown') return this.#setCachedPosition(first)
     return this.#ascend(this.#engine().seekToFirst(), undefined)
   }
 
   seekToLast(): MaybePromise<boolean> {
     this.#checkOpen()
-    this.#learn()
-    const { order, snapshotNumber } = this.#deps
-    const last = this.#end.length === 0 ? 'unknown' : order.before(this.#end, this.#start, snapshotNumber)
-    return last === 'unknown' ? this.#engine().seekToLast() : this.#standOn(last)
+    this.#flushToIndex()
+    const { order, snapshotSequence } = this.#deps
+    const last = this.#end.length === 0 ? 'unknown' : order.before(this.#end, this.#start, snapshotSequence)
+    return last === 'unknown' ? this.#engine().seekToLast() : this.#setCachedPosition(last)
   }
 
   next(): MaybePromise<boolean> {
     const { key } = this
-    if (this.#isDescending) this.#learn()
+    if (this.#isDescending) this.#flushToIndex()
     this.#isDescending = false
     if (this.#isOnEngine) return this.#ascend(this.#engineCursor!.next(), key)
-    const { order, snapshotNumber } = this.#deps
-    const next = order.after(key, this.#end, snapshotNumber)
-    if (next !== 'unknown') return this.#standOn(next)
+    const { order, snapshotSequence } = this.#deps
+    const next = order.after(key, this.#end, snapshotSequence)
+    if (next !== 'unknown') return this.#setCachedPosition(next)
     this.#found = [key]
     return this.#ascend(this.#engine().seek(versionsEnd(keyOf(key))), key)
   }
 
   prev(): MaybePromise<boolean> {
     const { key } = this
-    if (!this.#isDescending) this.#learn()
+    if (!this.#isDescending) this.#flushToIndex()
     this.#isDescending = true
     if (this.#isOnEngine) {
       const cursor = this.#engineCursor!
@@ -124,16 +124,16 @@ export class OrderedCursor implements EngineIterator {
         return isFound
       })
     }
-    const { order, snapshotNumber } = this.#deps
-    const previous = order.before(keyOf(key), this.#start, snapshotNumber)
-    if (previous !== 'unknown') return this.#standOn(previous)
+    const { order, snapshotSequence } = this.#deps
+    const previous = order.before(keyOf(key), this.#start, snapshotSequence)
+    if (previous !== 'unknown') return this.#setCachedPosition(previous)
     this.#found = [key]
     return this.#engine().seekForPrev(keyOf(key))
   }
 
   close(): void {
     if (this.#isClosed) return
-    this.#learn()
+    this.#flushToIndex()
     this.#isClosed = true
     this.#known = undefined
     this.#engineCursor?.close()
@@ -147,8 +147,8 @@ export class OrderedCursor implements EngineIterator {
     if (!this.#isOpen) throw new ClosedError('engine iterator')
   }
 
-  #standOn(version: Uint8Array | 'none'): boolean {
-    this.#hasLeftOut = true
+  #setCachedPosition(version: Uint8Array | 'none'): boolean {
+    this.#hasSkipped = true
     this.#isOnEngine = false
     this.#known = version === 'none' ? undefined : version
     return version !== 'none'
@@ -173,15 +173,15 @@ export class OrderedCursor implements EngineIterator {
 
   #add(version: Uint8Array): void {
     this.#found.push(version)
-    if (this.#found.length < maxLearnedCount) return
-    this.#learn()
+    if (this.#found.length < maxPendingKeys) return
+    this.#flushToIndex()
     this.#found = [version]
   }
 
-  #learn(): void {
+  #flushToIndex(): void {
     const found = this.#found
     this.#found = []
     if (found.length < 2) return
-    this.#deps.order.learn(this.#isDescending ? found.reverse() : found, this.#deps.snapshotNumber)
+    this.#deps.order.insert(this.#isDescending ? found.reverse() : found, this.#deps.snapshotSequence)
   }
 }

@@ -9,6 +9,7 @@ import {
   type IterateOptions,
   is,
   type KeyChange,
+  type KeyRange,
   type KvEngine,
   keyInRange,
   type MaybePromise,
@@ -19,7 +20,7 @@ import { timestampBytes } from '../key.ts'
 import { type CachedFamily, type CachedRecords, CachedSnapshot } from './cached-snapshot.ts'
 import { NewestRecords } from './newest-records.ts'
 import { VersionOrder } from './version-order.ts'
-import { WriteOrder } from './write-order.ts'
+import { WriteSequencer } from './write-sequencer.ts'
 
 export interface RecordCacheDeps {
   /** From now on, all changes of its data must go through the cache. Closed with the cache. */
@@ -30,14 +31,8 @@ export interface RecordCacheDeps {
 export interface RecordCacheOptions {
   /** Memory limit for records. Memory is allocated as the cache fills. */
   readonly maxBytes: number
-  /** Keys in the column family `default` that have timestamps, other than the values of transactions: versions of raw keys. Absent: none. */
+  /** Keys in the column family `default` that have timestamps, other than the values of transactions: versions of raw keys. Default: none. */
   readonly rawVersions?: KeyRange | undefined
-}
-
-/** Keys of the engine, `[start, end)`. */
-export interface KeyRange {
-  readonly start: Uint8Array
-  readonly end: Uint8Array
 }
 
 /** How the memory is divided. Locks need the least, because they are short-lived. */
@@ -80,7 +75,7 @@ export interface RecordCache extends KvEngine {
    * Enables caching versions of raw keys on write, not only on read. `timestamp` must be higher than those of all
    * versions in the engine when the cache was opened, such as one that PD has allocated since.
    */
-  learnRawWritesAbove(timestamp: Timestamp): void
+  cacheRawWritesAbove(timestamp: Timestamp): void
 }
 
 class CachedEngine implements RecordCache {
@@ -93,7 +88,7 @@ class CachedEngine implements RecordCache {
   isClosed = false
   readonly #engine: KvEngine
   readonly #rawVersions: KeyRange | undefined
-  readonly #order = new WriteOrder()
+  readonly #order = new WriteSequencer()
   #lastWrite: Promise<void> = Promise.resolve()
 
   constructor({ engine, telemetry }: RecordCacheDeps, { maxBytes, rawVersions }: RecordCacheOptions) {
@@ -109,7 +104,7 @@ class CachedEngine implements RecordCache {
       lock: new NewestRecords({ timestampBytes: 0, maxBytes: maxBytes * share.lock }),
       write: new NewestRecords({ timestampBytes, maxBytes: maxBytes * share.write }),
       ...(rawVersions && {
-        raw: new NewestRecords({ timestampBytes, maxBytes: maxBytes * share.raw, learnsWrites: true }),
+        raw: new NewestRecords({ timestampBytes, maxBytes: maxBytes * share.raw, cachesWrites: true }),
       }),
     }
     this.lookups = telemetry.counter({
@@ -119,8 +114,8 @@ class CachedEngine implements RecordCache {
     })
   }
 
-  learnRawWritesAbove(timestamp: Timestamp): void {
-    this.records.raw?.learnWritesAbove(timestamp)
+  cacheRawWritesAbove(timestamp: Timestamp): void {
+    this.records.raw?.cacheWritesAbove(timestamp)
   }
 
   recordsOf(cf: CachedFamily, key: Uint8Array): NewestRecords {
@@ -149,14 +144,14 @@ class CachedEngine implements RecordCache {
   }
 
   write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
-    const number = this.#order.begin()
+    const sequence = this.#order.begin()
     for (const change of batch) {
       if (change.cf === 'raft') continue
       const records = this.recordsOf(change.cf, change.key)
-      records.change(change, number)
-      if (records === this.records.raw) this.rawOrder?.change(change, number)
+      records.change(change, sequence)
+      if (records === this.records.raw) this.rawOrder?.change(change, sequence)
     }
-    this.#lastWrite = this.#ending(number, () => this.#engine.write(batch, options))
+    this.#lastWrite = this.#trackWrite(sequence, () => this.#engine.write(batch, options))
     return this.#lastWrite
   }
 
@@ -165,19 +160,19 @@ class CachedEngine implements RecordCache {
   }
 
   snapshot(): EngineSnapshot {
-    return new CachedSnapshot(this, this.#engine.snapshot(), this.#order.endedNumber)
+    return new CachedSnapshot(this, this.#engine.snapshot(), this.#order.completedSequence)
   }
 
   deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
-    const number = this.#order.begin()
+    const sequence = this.#order.begin()
     // Ranges are deleted when replicas are removed and when tables are dropped. That is rare enough to invalidate
     // everything.
-    if (cf !== 'raft') this.records[cf].forgetAll(number)
+    if (cf !== 'raft') this.records[cf].invalidateAll(sequence)
     if (cf === 'default') {
-      this.records.raw?.forgetAll(number)
-      this.rawOrder?.forgetAll(number)
+      this.records.raw?.invalidateAll(sequence)
+      this.rawOrder?.invalidateAll(sequence)
     }
-    this.#lastWrite = this.#ending(number, () => this.#engine.deleteRange(cf, start, end, options))
+    this.#lastWrite = this.#trackWrite(sequence, () => this.#engine.deleteRange(cf, start, end, options))
     return this.#lastWrite
   }
 
@@ -192,16 +187,16 @@ class CachedEngine implements RecordCache {
     await this.#lastWrite.catch(() => {})
   }
 
-  async #ending(number: number, write: () => Promise<void>): Promise<void> {
+  async #trackWrite(sequence: number, write: () => Promise<void>): Promise<void> {
     try {
       await write()
     } catch (error) {
       // The engine may have applied all changes, none, or part of a range deletion.
-      for (const records of Object.values(this.records)) records.forgetAll(number)
-      this.rawOrder?.forgetAll(number)
+      for (const records of Object.values(this.records)) records.invalidateAll(sequence)
+      this.rawOrder?.invalidateAll(sequence)
       throw error
     } finally {
-      this.#order.end(number)
+      this.#order.end(sequence)
     }
   }
 }

@@ -64,7 +64,7 @@ export class RecordRing {
     const at = position % this.#capacityBytes
     const buffer = this.#buffer
     if (((buffer[at]! << 8) | buffer[at + 1]!) !== versionedKey.length) return false
-    // Compares from the end, where neighbouring keys differ.
+    // Compares from the end, where neighboring keys differ.
     for (let index = versionedKey.length - this.#timestampBytes - 1; index >= 0; index--) {
       if (buffer[at + headerBytes + index] !== versionedKey[index]) return false
     }

@@ -6,7 +6,7 @@ const entryBytes = 256
 /** Number of changes that are remembered. Few writes end while a scan runs, so this covers almost all scans. */
 const recentChangeCount = 1024
 
-interface KnownKey {
+interface CachedKey {
   /** The newest version of the key. */
   newest: Uint8Array
   /**
@@ -29,14 +29,14 @@ export class VersionOrder {
   readonly #maxBytes: number
   #bytes = 0
   /** In ascending order. */
-  #known: KnownKey[] = []
+  #known: CachedKey[] = []
   /** The index found by the last search. Most searches hit this index or the next. */
   #lastIndex = 0
   /** The last changes, in a ring. */
-  readonly #recent: { readonly key: Uint8Array; readonly writeNumber: number }[] = []
+  readonly #recent: { readonly key: Uint8Array; readonly writeSequence: number }[] = []
   #changeCount = 0
   /** The last write that may have changed any key. */
-  #forgottenAt = 0
+  #invalidatedAt = 0
   /** The last write that changed a key. */
   #lastChange = 0
   /**
@@ -51,65 +51,65 @@ export class VersionOrder {
   }
 
   /** The newest version of the first key in `[start, end)`; an empty `end` is unbounded. The bounds are keys without timestamps. */
-  first(start: Uint8Array, end: Uint8Array, snapshotNumber: number): Uint8Array | 'none' | 'unknown' {
-    const index = this.#placeOf(start)
+  first(start: Uint8Array, end: Uint8Array, snapshotSequence: number): Uint8Array | 'none' | 'unknown' {
+    const index = this.#indexOf(start)
     const before = this.#known[index - 1]
-    const isNext = before !== undefined && before.adjacentSince <= snapshotNumber
+    const isNext = before !== undefined && before.adjacentSince <= snapshotSequence
     if (!isNext && !this.#isAt(index, start)) return 'unknown'
-    return this.#visible(index, snapshotNumber, (newest) => end.length === 0 || compareBytes(newest, end) < 0)
+    return this.#visible(index, snapshotSequence, (newest) => end.length === 0 || compareBytes(newest, end) < 0)
   }
 
   /** The newest version of the key after the one that `version` belongs to, if it is below `end`. */
-  after(version: Uint8Array, end: Uint8Array, snapshotNumber: number): Uint8Array | 'none' | 'unknown' {
+  after(version: Uint8Array, end: Uint8Array, snapshotSequence: number): Uint8Array | 'none' | 'unknown' {
     const key = keyOf(version)
-    const index = this.#placeOf(key)
-    if (!this.#isAt(index, key) || this.#known[index]!.adjacentSince > snapshotNumber) return 'unknown'
-    return this.#visible(index + 1, snapshotNumber, (newest) => end.length === 0 || compareBytes(newest, end) < 0)
+    const index = this.#indexOf(key)
+    if (!this.#isAt(index, key) || this.#known[index]!.adjacentSince > snapshotSequence) return 'unknown'
+    return this.#visible(index + 1, snapshotSequence, (newest) => end.length === 0 || compareBytes(newest, end) < 0)
   }
 
   /** The newest version of the last key below `end`, if it is not below `start`. */
-  before(end: Uint8Array, start: Uint8Array, snapshotNumber: number): Uint8Array | 'none' | 'unknown' {
-    const index = this.#placeOf(end) - 1
+  before(end: Uint8Array, start: Uint8Array, snapshotSequence: number): Uint8Array | 'none' | 'unknown' {
+    const index = this.#indexOf(end) - 1
     const last = this.#known[index]
-    if (last === undefined || last.adjacentSince > snapshotNumber) return 'unknown'
-    return this.#visible(index, snapshotNumber, (newest) => compareBytes(newest, start) >= 0)
+    if (last === undefined || last.adjacentSince > snapshotSequence) return 'unknown'
+    return this.#visible(index, snapshotSequence, (newest) => compareBytes(newest, start) >= 0)
   }
 
   /**
    * Inserts the newest versions of consecutive keys, in ascending order. They must come from a snapshot with all writes
    * up to `snapshotSequence`.
    */
-  learn(versions: readonly Uint8Array[], snapshotNumber: number): void {
+  insert(versions: readonly Uint8Array[], snapshotSequence: number): void {
     if (versions.length < 2) return
     if (!this.#isInUse) {
       this.#isInUse = true
-      this.#forgottenAt = Math.max(this.#forgottenAt, this.#lastChange)
+      this.#invalidatedAt = Math.max(this.#invalidatedAt, this.#lastChange)
     }
-    if (this.#forgottenAt > snapshotNumber) return
+    if (this.#invalidatedAt > snapshotSequence) return
     const [first, last] = [keyOf(versions[0]!), keyOf(versions.at(-1)!)]
-    if (this.#hasChanged(first, last, snapshotNumber)) return
+    if (this.#hasChanged(first, last, snapshotSequence)) return
     if (this.#bytes > this.#maxBytes) this.#clear()
-    const start = this.#placeOf(first)
-    const end = this.#placeOf(last)
+    const start = this.#indexOf(first)
+    const end = this.#indexOf(last)
     const knownLast = this.#isAt(end, last) ? this.#known[end] : undefined
-    const learned = versions.map((version) => ({
+    const inserted = versions.map((version) => ({
       newest: version.slice(),
-      newestSince: snapshotNumber,
-      adjacentSince: snapshotNumber,
+      newestSince: snapshotSequence,
+      adjacentSince: snapshotSequence,
     }))
-    learned.at(-1)!.adjacentSince = knownLast?.adjacentSince ?? Number.POSITIVE_INFINITY
-    const replaced = this.#known.splice(start, end - start + (knownLast === undefined ? 0 : 1), ...learned)
-    this.#bytes += memoryOf(learned) - memoryOf(replaced)
+    inserted.at(-1)!.adjacentSince = knownLast?.adjacentSince ?? Number.POSITIVE_INFINITY
+    const replaced = this.#known.splice(start, end - start + (knownLast === undefined ? 0 : 1), ...inserted)
+    this.#bytes += memoryOf(inserted) - memoryOf(replaced)
   }
 
   /** To be called for each change, in the order in which they take effect, before any snapshot can see it. */
-  change({ type, key: version }: KeyChange, writeNumber: number): void {
-    this.#lastChange = writeNumber
+  change({ type, key: version }: KeyChange, writeSequence: number): void {
+    this.#lastChange = writeSequence
     if (!this.#isInUse || version.length < timestampBytes) return
-    this.#recent[this.#changeCount++ % recentChangeCount] = { key: version.slice(), writeNumber }
+    this.#recent[this.#changeCount++ % recentChangeCount] = { key: version.slice(), writeSequence }
     if (this.#known.length === 0) return
     const key = keyOf(version)
-    const index = this.#placeOf(key)
+    const index = this.#indexOf(key)
     if (!this.#isAt(index, key)) {
       // A new key, so its neighbors are no longer adjacent.
       const before = this.#known[index - 1]
@@ -124,14 +124,14 @@ export class VersionOrder {
       if (order === 0) known.newestSince = Number.POSITIVE_INFINITY
     } else if (order < 0) {
       known.newest = version.slice()
-      known.newestSince = Math.max(known.newestSince, writeNumber)
+      known.newestSince = Math.max(known.newestSince, writeSequence)
     }
   }
 
   /** Invalidates all entries, because the write with this sequence number may change any key. */
-  forgetAll(writeNumber: number): void {
+  invalidateAll(writeSequence: number): void {
     // A write may fail, and be reported here, while a later one is running.
-    this.#forgottenAt = Math.max(this.#forgottenAt, writeNumber)
+    this.#invalidatedAt = Math.max(this.#invalidatedAt, writeSequence)
     this.#clear()
   }
 
@@ -143,17 +143,17 @@ export class VersionOrder {
   /** The version at `index`, if the snapshot has it as the newest one and it is in the range of the caller. */
   #visible(
     index: number,
-    snapshotNumber: number,
+    snapshotSequence: number,
     isInRange: (newest: Uint8Array) => boolean,
   ): Uint8Array | 'none' | 'unknown' {
     const known = this.#known[index]
     if (known === undefined) return 'unknown'
     if (!isInRange(known.newest)) return 'none'
-    return known.newestSince <= snapshotNumber ? known.newest : 'unknown'
+    return known.newestSince <= snapshotSequence ? known.newest : 'unknown'
   }
 
   /** Index of the first known key that is not below `key`. */
-  #placeOf(key: Uint8Array): number {
+  #indexOf(key: Uint8Array): number {
     for (const index of [this.#lastIndex, this.#lastIndex + 1]) {
       if (this.#isAt(index, key)) {
         this.#lastIndex = index
@@ -178,11 +178,11 @@ export class VersionOrder {
   }
 
   /** True when a key in the range may have changed after this write. Both ends belong to the range. */
-  #hasChanged(first: Uint8Array, last: Uint8Array, writeNumber: number): boolean {
+  #hasChanged(first: Uint8Array, last: Uint8Array, writeSequence: number): boolean {
     for (let index = this.#changeCount - 1; index >= 0; index--) {
       if (index < this.#changeCount - recentChangeCount) return true
       const change = this.#recent[index % recentChangeCount]!
-      if (change.writeNumber <= writeNumber) return false
+      if (change.writeSequence <= writeSequence) return false
       const isAbove = compareBytes(change.key, last) > 0 && !isVersionOf(change.key, last)
       if (compareBytes(change.key, first) >= 0 && !isAbove) return true
     }
@@ -190,6 +190,6 @@ export class VersionOrder {
   }
 }
 
-function memoryOf(known: readonly KnownKey[]): number {
+function memoryOf(known: readonly CachedKey[]): number {
   return known.reduce((sum, { newest }) => sum + entryBytes + newest.length, 0)
 }

@@ -12,10 +12,10 @@ export interface NaiveKey {
 }
 
 /** A value, `undefined`, or the name of the error. */
-export type NaiveAnswer = string | undefined
+export type NaiveResult = string | undefined
 
 /** The reading rules in their simplest form, without cursors, bounds or encodings. */
-export function naiveRead(key: NaiveKey, view: ReadView): NaiveAnswer {
+export function naiveRead(key: NaiveKey, view: ReadView): NaiveResult {
   const { lock } = key
   const changes = lock !== undefined && (lock.kind === 'put' || lock.kind === 'delete')
   if (changes && view.isolation !== 'rc' && !view.resolvedLocks?.has(lock.startTs)) {

@@ -166,7 +166,7 @@ export function prewriteProperties(
 }
 
 /** An engine that returns a promise for every read, as one does whose blocks are not cached. */
-export function late(inner: EngineReader): EngineReader {
+export function asyncEngine(inner: EngineReader): EngineReader {
   return {
     get: async (cf, wanted) => inner.get(cf, wanted),
     getMany: async (cf, wanted) => inner.getMany(cf, wanted),

@@ -40,7 +40,7 @@ export class SimulatedTxn {
   private minCommitTs: Timestamp = 0n
   private commitTs: Timestamp = 0n
   isOver = false
-  gaveUp = false
+  hasAborted = false
 
   constructor(world: World, random: SeededRandom) {
     this.world = world
@@ -49,9 +49,9 @@ export class SimulatedTxn {
     this.promisesMinCommit = random.uint32() % 2 === 0
     for (let count = 1 + (random.uint32() % 3); count > 0; count--) {
       const name = world.names[random.uint32() % world.names.length]!
-      const dice = random.uint32() % 5
+      const choice = random.uint32() % 5
       const value =
-        dice === 0 ? undefined : dice === 1 ? text(longValue(`${name}@${this.startTs}`)) : `${name}@${this.startTs}`
+        choice === 0 ? undefined : choice === 1 ? text(longValue(`${name}@${this.startTs}`)) : `${name}@${this.startTs}`
       this.writes.set(name, value)
     }
   }
@@ -130,7 +130,7 @@ export class SimulatedTxn {
 
   private async rollback(): Promise<void> {
     this.isOver = true
-    this.gaveUp = true
+    this.hasAborted = true
     for (const name of this.writes.keys()) await this.world.store.rollback(this.startTs, name)
   }
 }
@@ -140,11 +140,7 @@ export class SimulatedTxn {
  * lock if that transaction has ended or its TTL has expired. `passed`: the transaction is still running, but the caller
  * may read as if the lock were not there.
  */
-export async function resolve(
-  world: World,
-  lock: LockInfo,
-  callerTs: Timestamp,
-): Promise<'ended' | 'passed' | 'blocked'> {
+async function resolve(world: World, lock: LockInfo, callerTs: Timestamp): Promise<'ended' | 'passed' | 'blocked'> {
   const { store } = world
   world.store.timestamps.updateMaxTs(callerTs === maxTimestamp ? 0n : callerTs)
   const primary = text(lock.primary)!
@@ -175,18 +171,18 @@ function isOver(lock: LockInfo, now: Timestamp): boolean {
 
 async function resolveAsync(world: World, primary: LockInfo): Promise<void> {
   let commitTs = primary.minCommitTs
-  let fate: 'locked' | 'rolled-back' = 'locked'
+  let outcome: 'locked' | 'rolled-back' = 'locked'
   for (const secondary of primary.secondaries) {
     const status = await world.store.act(primary.startTs, (reader, txn) =>
       checkSecondaryLock(reader, txn, key(text(secondary)!)),
     )
-    if (status.type === 'rolled-back') fate = 'rolled-back'
+    if (status.type === 'rolled-back') outcome = 'rolled-back'
     else if (status.type === 'committed') commitTs = status.commitTs
     else if (status.lock.minCommitTs > commitTs) commitTs = status.lock.minCommitTs
     if (status.type !== 'locked') break
   }
   for (const name of [primary.primary, ...primary.secondaries]) {
-    await end(world, primary.startTs, fate === 'locked' ? commitTs : 0n, text(name)!)
+    await end(world, primary.startTs, outcome === 'locked' ? commitTs : 0n, text(name)!)
   }
 }
 
@@ -257,7 +253,7 @@ export async function deliverAgain(world: World, random: SeededRandom, safePoint
   // Two kinds of late prewrites are left out, because nothing stops them in TiKV either: those from before the safe
   // point, whose rollback records may be collected, and those of clients that aborted, whose rollback records are not
   // protected.
-  const possible = world.sent.filter(({ txn }) => txn.startTs > safePoint && !txn.gaveUp)
+  const possible = world.sent.filter(({ txn }) => txn.startTs > safePoint && !txn.hasAborted)
   try {
     await possible[random.uint32() % Math.max(1, possible.length)]?.again()
   } catch (error) {

@@ -1,10 +1,10 @@
 import {
-  below,
   type EngineIterator,
   type EngineReader,
   type EngineSnapshot,
   type KvEngine,
   type MaybePromise,
+  randomBelow,
   type SeededRandom,
 } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
@@ -40,8 +40,8 @@ export class SlowEngine implements KvEngine {
   approximateSizeBytes: KvEngine['approximateSizeBytes'] = (...range) => this.#engine.approximateSizeBytes(...range)
   close: KvEngine['close'] = () => this.#engine.close()
 
-  write: KvEngine['write'] = (batch, options) => this.#inTurn(() => this.#engine.write(batch, options))
-  deleteRange: KvEngine['deleteRange'] = (...range) => this.#inTurn(() => this.#engine.deleteRange(...range))
+  write: KvEngine['write'] = (batch, options) => this.#enqueue(() => this.#engine.write(batch, options))
+  deleteRange: KvEngine['deleteRange'] = (...range) => this.#enqueue(() => this.#engine.deleteRange(...range))
 
   snapshot(): EngineSnapshot {
     const snapshot = this.#engine.snapshot()
@@ -76,21 +76,21 @@ export class SlowEngine implements KvEngine {
   }
 
   #later<T>(read: () => MaybePromise<T>): MaybePromise<T> {
-    const ticks = below(this.#random, maxTicks)
+    const ticks = randomBelow(this.#random, maxTicks)
     return ticks === 0 ? read() : this.#ticks(ticks).then(read)
   }
 
-  #inTurn(write: () => Promise<void>): Promise<void> {
-    const turn = this.#queue.then(async () => {
-      const [before, after] = [below(this.#random, maxTicks), below(this.#random, maxTicks)]
-      const fails = below(this.#random, 100) < this.#failurePercent
+  #enqueue(write: () => Promise<void>): Promise<void> {
+    const queued = this.#queue.then(async () => {
+      const [before, after] = [randomBelow(this.#random, maxTicks), randomBelow(this.#random, maxTicks)]
+      const fails = randomBelow(this.#random, 100) < this.#failurePercent
       await this.#ticks(before)
-      if (!fails || below(this.#random, 2) === 0) await write()
+      if (!fails || randomBelow(this.#random, 2) === 0) await write()
       await this.#ticks(after)
       if (fails) throw new InjectedFailure()
     })
-    this.#queue = turn.catch(() => {})
-    return turn
+    this.#queue = queued.catch(() => {})
+    return queued
   }
 
   async #ticks(count: number): Promise<void> {

@@ -14,7 +14,7 @@ import {
 import type { MemberNode } from './member-node.ts'
 
 /** A learner is promoted once it lags by at most this many entries. Promoting it earlier could stall commits. */
-const maxMissingEntryCount = 100
+const maxPromotionLag = 100
 /** Keeps the membership within the space that each metadata record reserves for it. */
 const maxMemberCount = 64
 
@@ -68,7 +68,9 @@ export class GroupChanges {
     const activeCount = voters.filter((voter) => this.#isActive(voter.id)).length
     if (voters.length === 0) throw new MemberChangeError('the last voter cannot be removed')
     if (activeCount * 2 <= voters.length) {
-      throw new MemberChangeError(`only ${activeCount} of the ${voters.length} remaining voters are active, which is not a majority`)
+      throw new MemberChangeError(
+        `only ${activeCount} of the ${voters.length} remaining voters are active, which is not a majority`,
+      )
     }
     await node.changeMembers([{ type: 'remove-node', nodeId: id }], dropMember(id))
   }
@@ -121,7 +123,7 @@ export class GroupChanges {
     return (
       follower !== undefined &&
       follower.state === 'replicate' &&
-      follower.match + maxMissingEntryCount >= node.status.committed
+      follower.match + maxPromotionLag >= node.status.committed
     )
   }
 }

@@ -14,7 +14,7 @@ interface LogPosition {
 }
 
 /** A longer log is compacted to half this length. Members that need older entries get a snapshot. */
-const maxEntryCount = 1000
+const maxEntries = 1000
 /** The same limit for the total entry size. All entries are kept in memory. */
 const maxEntryBytes = 32 * 1024 * 1024
 
@@ -155,12 +155,12 @@ export class GroupLog {
   async trim(applied: LogIndex): Promise<void> {
     const { base } = this.#state
     const entryCount = this.storage.lastIndex() - base.index
-    if (entryCount <= maxEntryCount && this.#entryBytes <= maxEntryBytes) return
+    if (entryCount <= maxEntries && this.#entryBytes <= maxEntryBytes) return
     let keptBytes = 0
     let keptCount = 0
     for (const { data } of [...this.#entriesFrom(base.index + 1)].reverse()) {
       keptBytes += data.length
-      if (keptBytes > maxEntryBytes / 2 || keptCount >= maxEntryCount / 2) break
+      if (keptBytes > maxEntryBytes / 2 || keptCount >= maxEntries / 2) break
       keptCount++
     }
     await this.compact(Math.min(applied, this.storage.lastIndex() - keptCount))
@@ -217,12 +217,12 @@ async function readState(engine: RaftLogEngine, progress: GroupProgress): Promis
   }
   const state = JSON.parse(new TextDecoder().decode(record)) as LogState
   // The member crashed while creating a group, before any other member learned of it.
-  const isCutOff = progress.index === 0 && state.base.index > 0
+  const isCreationInterrupted = progress.index === 0 && state.base.index > 0
   const isRestored = state.restoring > 0 && progress.index >= state.restoring
-  if (isCutOff || isRestored) {
-    const whole = isCutOff ? freshState : restored(state, progress)
-    await engine.write([{ type: 'clean', regionId }, putState(whole)], { sync: true })
-    return whole
+  if (isCreationInterrupted || isRestored) {
+    const repaired = isCreationInterrupted ? freshState : restored(state, progress)
+    await engine.write([{ type: 'clean', regionId }, putState(repaired)], { sync: true })
+    return repaired
   }
   if (state.restoring === 0) return state
   // The snapshot never reached the metadata. Clear the marker now: once more entries are applied, it would look as if

@@ -47,12 +47,12 @@ export function encodeProgress(progress: GroupProgress): Uint8Array {
 export function decodeProgress(json: GroupProgress): GroupProgress {
   const { index, term, confState } = json
   const lists = [confState?.voters, confState?.learners, confState?.votersOutgoing, confState?.learnersNext]
-  const isSound =
+  const isValid =
     isCount(index) &&
     isCount(term) &&
     lists.every((ids) => Array.isArray(ids) && ids.every((id: NodeId) => isCount(id))) &&
     typeof confState.autoLeave === 'boolean'
-  if (!isSound) throw new TypeError('not a valid member progress record')
+  if (!isValid) throw new TypeError('not a valid member progress record')
   return json
 }
 
@@ -62,11 +62,11 @@ export function encodeMember({ name, clientUrls }: MemberInfo): Uint8Array {
 
 /** @throws TypeError */
 export function decodeMember(json: Omit<MemberInfo, 'id'>, id: string): MemberInfo {
-  const isSound =
+  const isValid =
     isCount(Number(id)) &&
     typeof json.name === 'string' &&
     Array.isArray(json.clientUrls) &&
     json.clientUrls.every((url) => typeof url === 'string')
-  if (!isSound) throw new TypeError('not a valid member record')
+  if (!isValid) throw new TypeError('not a valid member record')
   return { id: Number(id), name: json.name, clientUrls: json.clientUrls }
 }

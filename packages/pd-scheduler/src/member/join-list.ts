@@ -2,7 +2,7 @@ import { JoinListError } from './member-errors.ts'
 import { addressOf, addressOfMember, type MemberId, type MemberInfo } from './member-info.ts'
 
 /** The identity that a member advertises to the others. */
-export function selfOf(
+export function createMemberInfo(
   id: MemberId,
   { clientUrls, name }: { readonly clientUrls: readonly string[]; readonly name?: string },
 ): MemberInfo {

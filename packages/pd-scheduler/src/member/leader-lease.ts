@@ -2,12 +2,12 @@ import type { Clock, Instant, Term } from '@stratakv/core'
 import { Lease } from '@stratakv/raft'
 
 /** Maximum number of unconfirmed renewals. The oldest are dropped, because a newer confirmation supersedes them. */
-const maxQuestionCount = 64
+const maxPendingRenewals = 64
 
-interface Question {
+interface Renewal {
   readonly number: number
-  readonly askedAt: Instant
-  readonly askedAtUnixMs: number
+  readonly startedAt: Instant
+  readonly startedAtUnixMs: number
 }
 
 /**
@@ -20,36 +20,36 @@ interface Question {
  */
 export class LeaderLease {
   readonly #clock: Clock
-  readonly #lengthMs: number
+  readonly #durationMs: number
   readonly #lease: Lease
-  #questions: Question[] = []
+  #renewals: Renewal[] = []
   #lastNumber = 0
   #confirmedAtUnixMs = Number.NEGATIVE_INFINITY
 
-  constructor(clock: Clock, lengthMs: number) {
+  constructor(clock: Clock, durationMs: number) {
     this.#clock = clock
-    this.#lengthMs = lengthMs
-    this.#lease = new Lease(lengthMs)
+    this.#durationMs = durationMs
+    this.#lease = new Lease(durationMs)
   }
 
   /** Returns the context for a new ReadIndex request. */
-  ask(): Uint8Array {
+  beginRenewal(): Uint8Array {
     const number = ++this.#lastNumber
-    this.#questions.push({ number, askedAt: this.#clock.now(), askedAtUnixMs: this.#clock.unixMs() })
-    if (this.#questions.length > maxQuestionCount) this.#questions.shift()
+    this.#renewals.push({ number, startedAt: this.#clock.now(), startedAtUnixMs: this.#clock.unixMs() })
+    if (this.#renewals.length > maxPendingRenewals) this.#renewals.shift()
     const context = new Uint8Array(8)
     new DataView(context.buffer).setFloat64(0, number)
     return context
   }
 
   /** Called when a quorum has confirmed the request with this context while this member was the leader in `term`. */
-  answered(context: Uint8Array, term: Term): void {
+  confirmRenewal(context: Uint8Array, term: Term): void {
     const number = new DataView(context.buffer, context.byteOffset).getFloat64(0)
-    const question = this.#questions.find((each) => each.number === number)
-    this.#questions = this.#questions.filter((each) => each.number > number)
-    if (question === undefined) return
-    this.#lease.renew(term, question.askedAt)
-    this.#confirmedAtUnixMs = question.askedAtUnixMs
+    const renewal = this.#renewals.find((each) => each.number === number)
+    this.#renewals = this.#renewals.filter((each) => each.number > number)
+    if (renewal === undefined) return
+    this.#lease.renew(term, renewal.startedAt)
+    this.#confirmedAtUnixMs = renewal.startedAtUnixMs
   }
 
   /** Called on leader transfer: the lease cannot be renewed in this term. */
@@ -59,11 +59,11 @@ export class LeaderLease {
 
   expire(): void {
     this.#lease.expire()
-    this.#questions = []
+    this.#renewals = []
   }
 
   isValid(term: Term): boolean {
     if (!this.#lease.isValid(term, this.#clock.now())) return false
-    return this.#clock.unixMs() - this.#confirmedAtUnixMs < this.#lengthMs
+    return this.#clock.unixMs() - this.#confirmedAtUnixMs < this.#durationMs
   }
 }

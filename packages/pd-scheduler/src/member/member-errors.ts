@@ -20,7 +20,7 @@ export class PdNotLeaderError extends StrataError {
  * The data directory belongs to a multi-member PD. Opened standalone, it could issue the same timestamps as the group.
  */
 export class GroupDirectoryError extends StrataError {
-  readonly code = 'PD_GROUP_FOLDER'
+  readonly code = 'PD_GROUP_DIRECTORY'
   readonly directory: string
   constructor(directory: string) {
     super(`${directory} belongs to a member of a multi-member PD: open it as a PlacementDriverMember`)
@@ -72,9 +72,7 @@ export class MemberRemovedError extends StrataError {
   readonly code = 'PD_MEMBER_REMOVED'
   readonly id: MemberId
   constructor(id: MemberId) {
-    super(
-      `this member (${id}) was removed from the PD cluster. To add it again, start it with an empty data directory`,
-    )
+    super(`this member (${id}) was removed from the PD cluster. To add it again, start it with an empty data directory`)
     this.id = id
   }
 }

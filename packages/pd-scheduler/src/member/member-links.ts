@@ -2,7 +2,7 @@ import { isPromise, type Rpc } from '@stratakv/core'
 import type { Message } from '@stratakv/raft'
 import { encodeMessage } from '@stratakv/raft/wire'
 import { addressOfMember, type MemberId, type MemberInfo } from './member-info.ts'
-import { memberMethods, type PacketAnswer, type PacketHeader } from './member-methods.ts'
+import { memberMethods, type PacketHeader, type PacketResponse } from './member-methods.ts'
 
 export interface MemberLinksDeps {
   readonly rpc: Rpc
@@ -21,13 +21,13 @@ export interface MemberLinksOptions {
 }
 
 /** Maximum packets in flight per member. A packet without a response must not block the next heartbeats. */
-const maxPacketCount = 8
+const maxInflightPackets = 8
 /** Maximum queued messages per member. Further messages are dropped; Raft retransmits them. */
-const maxWaitingCount = 1024
+const maxQueuedMessages = 1024
 
 interface Link {
   waiting: Message[]
-  underWayCount: number
+  inflightCount: number
 }
 
 /** Sends Raft messages to the other members. Messages to one member between two flushes are batched into one packet. */
@@ -46,10 +46,10 @@ export class MemberLinks {
     if (this.#isClosed) return
     let link = this.#links.get(message.to)
     if (link === undefined) {
-      link = { waiting: [], underWayCount: 0 }
+      link = { waiting: [], inflightCount: 0 }
       this.#links.set(message.to, link)
     }
-    if (link.waiting.length < maxWaitingCount) link.waiting.push(message)
+    if (link.waiting.length < maxQueuedMessages) link.waiting.push(message)
   }
 
   /** Sends what was added since the last call. */
@@ -64,16 +64,16 @@ export class MemberLinks {
   }
 
   #flush(id: MemberId, link: Link): void {
-    if (this.#isClosed || link.waiting.length === 0 || link.underWayCount >= maxPacketCount) return
+    if (this.#isClosed || link.waiting.length === 0 || link.inflightCount >= maxInflightPackets) return
     const messages = link.waiting
     link.waiting = []
     const info = this.#deps.infoOf(id)
     const header = this.#deps.headerTo(id)
     // The member was removed just now, or this one does not know it yet.
     if (info === undefined || header === undefined) return
-    link.underWayCount++
+    link.inflightCount++
     void this.#post(id, addressOfMember(info), { ...header, messages: messages.map(encodeMessage) }).finally(() => {
-      link.underWayCount--
+      link.inflightCount--
       this.#flush(id, link)
     })
   }
@@ -82,8 +82,8 @@ export class MemberLinks {
     const { rpc, onUnreachable, onRemoved } = this.#deps
     try {
       const call = rpc.unary(address, memberMethods.step, packet, { timeoutMs: this.#options.timeoutMs })
-      const answer: PacketAnswer = isPromise(call) ? await call : call
-      if (answer.isRemoved && !this.#isClosed) onRemoved()
+      const response: PacketResponse = isPromise(call) ? await call : call
+      if (response.isRemoved && !this.#isClosed) onRemoved()
     } catch {
       // Any process may be listening at that address, so a malformed response is not a bug here. Raft retransmits what
       // matters.

@@ -27,13 +27,13 @@ export interface SnapshotPacket extends PacketHeader {
   readonly message: Uint8Array | undefined
 }
 
-export interface PacketAnswer {
+export interface PacketResponse {
   /** True when the group has removed the sender. */
   readonly isRemoved: boolean
 }
 
 /** A member's description of itself, used for group discovery. */
-export interface MemberAnswer {
+export interface DescribeResponse {
   readonly self: MemberInfo
   /** The id of its cluster, decimal; `undefined` when it has none yet. */
   readonly cluster: string | undefined
@@ -46,7 +46,7 @@ const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
 /** `JSON.parse` cannot be interrupted, so the budget is charged for the worst case: one value per two bytes. */
-function jsonText(bytes: Uint8Array | undefined, budget: FieldBudget | undefined): string {
+function decodeJsonText(bytes: Uint8Array | undefined, budget: FieldBudget | undefined): string {
   budget?.take((bytes?.length ?? 0) >>> 1)
   return decoder.decode(bytes)
 }
@@ -54,7 +54,7 @@ function jsonText(bytes: Uint8Array | undefined, budget: FieldBudget | undefined
 function jsonCodec<T>(): MessageCodec<T> {
   return {
     encode: (message) => encoder.encode(JSON.stringify(message)),
-    decode: (bytes, budget) => JSON.parse(jsonText(bytes, budget)) as T,
+    decode: (bytes, budget) => JSON.parse(decodeJsonText(bytes, budget)) as T,
   }
 }
 
@@ -80,12 +80,13 @@ const framesCodec: MessageCodec<{ readonly text: string; readonly frames: readon
     const frames: Uint8Array[] = []
     for (let at = 0; at < bytes.length; ) {
       const end = at + 4 + view.getUint32(at, true)
-      if (end > bytes.length) throw new RangeError(`truncated packet: it has ${bytes.length} bytes, but a frame ends at byte ${end}`)
+      if (end > bytes.length)
+        throw new RangeError(`truncated packet: it has ${bytes.length} bytes, but a frame ends at byte ${end}`)
       budget?.take(1)
       frames.push(bytes.subarray(at + 4, end))
       at = end
     }
-    return { text: jsonText(frames[0], budget), frames: frames.slice(1) }
+    return { text: decodeJsonText(frames[0], budget), frames: frames.slice(1) }
   },
 }
 
@@ -119,10 +120,10 @@ function method<Req, Res>(
 
 /** Internal RPCs between PD members, served on the client address. */
 export const memberMethods = {
-  step: method('Step', raftPacketCodec, jsonCodec<PacketAnswer>()),
-  snapshot: method('Snapshot', snapshotPacketCodec, jsonCodec<PacketAnswer>()),
+  step: method('Step', raftPacketCodec, jsonCodec<PacketResponse>()),
+  snapshot: method('Snapshot', snapshotPacketCodec, jsonCodec<PacketResponse>()),
   /** Returns the member's identity, cluster and leader. Its wire name is `Look`. */
-  look: method('Look', jsonCodec<Record<string, never>>(), jsonCodec<MemberAnswer>()),
+  describe: method('Look', jsonCodec<Record<string, never>>(), jsonCodec<DescribeResponse>()),
   /** Requests that the leader add the sender to the group, or update its name and URLs. */
   join: method('Join', jsonCodec<MemberInfo>(), jsonCodec<Record<string, never>>()),
 } as const

@@ -1,5 +1,6 @@
 import { assert, type Clock, type LogIndex, type Random, type Term } from '@stratakv/core'
 import {
+  AsyncReadyNode,
   type ConfChangeSingle,
   type Entry,
   type Message,
@@ -8,9 +9,8 @@ import {
   RaftPeerNotFoundError,
   RaftProposalDroppedError,
   type RaftStatus,
-  ReadyNumbersNode,
+  RestartVoteGuard,
   type Snapshot,
-  VoteEmbargo,
 } from '@stratakv/raft'
 import { eraftConfChanges } from '@stratakv/raft/wire'
 import { PdBusyError } from '../errors.ts'
@@ -20,12 +20,12 @@ import { validateChanges } from '../metadata-validation.ts'
 import { encodeDecimal, metadataKeys } from '../persisted-values.ts'
 import type { GroupLog } from './group-log.ts'
 import { encodeProgress, type GroupProgress, groupKeys } from './group-records.ts'
+import { InflightWrites } from './inflight-writes.ts'
 import { LeaderLease } from './leader-lease.ts'
 import { PdNotLeaderError } from './member-errors.ts'
 import type { MemberId } from './member-info.ts'
 import { Proposals } from './proposals.ts'
 import type { MetadataEntries } from './snapshot-transfer.ts'
-import { WriteWatch } from './write-watch.ts'
 
 export interface MemberNodeDeps {
   readonly clock: Clock
@@ -51,10 +51,10 @@ export interface MemberNodeOptions {
   readonly leaseMs: number
   /**
    * - `new`: this member has never had a leader.
-   * - `founder`: it has just created the group, so there can be no other leader yet.
+   * - `creator`: it has just created the group, so there can be no other leader yet.
    * - `restored`: it may have had a leader before this process started.
    */
-  readonly past: 'new' | 'founder' | 'restored'
+  readonly startup: 'new' | 'creator' | 'restored'
 }
 
 /** Maximum number of pending proposals. Further ones are rejected. */
@@ -68,7 +68,7 @@ const maxUncommittedBytes = 64 * 1024 * 1024
 const maxApplyingBytes = 1024 * 1024
 const heartbeatTicks = 8
 
-interface Work {
+interface PendingReady {
   readonly ready: NumberedReady
   isDurable: boolean
 }
@@ -82,37 +82,37 @@ interface Work {
 export class MemberNode {
   readonly #deps: MemberNodeDeps
   readonly #options: MemberNodeOptions
-  readonly #node: ReadyNumbersNode
+  readonly #node: AsyncReadyNode
   readonly #lease: LeaderLease
-  readonly #embargo: VoteEmbargo
+  readonly #voteGuard: RestartVoteGuard
   readonly #proposals = new Proposals()
   /** Readies that are not yet durable or that wait for an earlier one, in order. */
-  readonly #underWay: Work[] = []
+  readonly #unpersisted: PendingReady[] = []
   /** As of the last durably applied entry. */
   #progress: GroupProgress
   /** As of the last entry submitted to the metadata store. */
   #confState: GroupProgress['confState']
   #applyingCount = 0
-  readonly #writes: WriteWatch
+  readonly #writes: InflightWrites
   #received: { readonly index: LogIndex; readonly entries: MetadataEntries } | undefined
   #isRestoring = false
   /** The last term in which this member sent MsgTimeoutNow. */
-  #offeredTerm: Term = 0
-  #isTurnDue = false
+  #transferTerm: Term = 0
+  #isPollScheduled = false
   #isStopped = false
 
   constructor(deps: MemberNodeDeps, options: MemberNodeOptions) {
     const { log, clock, random, progress } = deps
-    const { id, electionTicks, leaseMs, past } = options
+    const { id, electionTicks, leaseMs, startup } = options
     this.#deps = deps
     this.#options = options
     this.#progress = progress
     this.#confState = progress.confState
     this.#lease = new LeaderLease(clock, leaseMs)
-    this.#writes = new WriteWatch(clock, (error) => this.#failed(error))
-    const isAlone = progress.confState.voters.length === 1 && progress.confState.voters[0] === id
-    this.#embargo = new VoteEmbargo(past === 'restored' && !isAlone ? electionTicks : 0)
-    this.#node = new ReadyNumbersNode(
+    this.#writes = new InflightWrites(clock, (error) => this.#onWriteFailed(error))
+    const isSoleVoter = progress.confState.voters.length === 1 && progress.confState.voters[0] === id
+    this.#voteGuard = new RestartVoteGuard(startup === 'restored' && !isSoleVoter ? electionTicks : 0)
+    this.#node = new AsyncReadyNode(
       { storage: log.storage, confChanges: eraftConfChanges, random },
       {
         id,
@@ -128,7 +128,7 @@ export class MemberNode {
       },
     )
     // There is no leader to wait for.
-    if (isAlone || past === 'founder') this.#node.campaign()
+    if (isSoleVoter || startup === 'creator') this.#node.campaign()
     this.#schedule()
   }
 
@@ -137,7 +137,7 @@ export class MemberNode {
   }
 
   /** Replication progress of the other members, while this one is the leader. */
-  get followers(): ReadyNumbersNode['progress'] {
+  get followers(): AsyncReadyNode['progress'] {
     return this.#node.progress
   }
 
@@ -160,7 +160,7 @@ export class MemberNode {
   }
 
   /** True if this member is the leader in `term` and no other member can have been elected. */
-  holds(term: Term): boolean {
+  holdsLease(term: Term): boolean {
     return this.leadingTerm === term && this.#lease.isValid(term)
   }
 
@@ -171,13 +171,13 @@ export class MemberNode {
 
   tick(): void {
     if (this.#isStopped) return
-    this.#embargo.tick()
+    this.#voteGuard.tick()
     this.#node.tick()
     const { role, term } = this.#node
     // The transfer was aborted, but its MsgTimeoutNow may still arrive, so this term can never have a lease again.
-    const isOfferOver = role === 'leader' && this.#offeredTerm === term && this.#node.status.transferee === 0
-    if (isOfferOver) this.#node.stepDown()
-    this.#askForLease()
+    const hasTransferFailed = role === 'leader' && this.#transferTerm === term && this.#node.status.transferee === 0
+    if (hasTransferFailed) this.#node.stepDown()
+    this.#renewLease()
     if (!this.#isRestoring) this.#writes.add(this.#deps.log.trim(this.#progress.index))
     this.#schedule()
     this.#deps.onChange()
@@ -186,14 +186,14 @@ export class MemberNode {
   /** Frees disk space of the log. */
   async purge(): Promise<void> {
     if (this.#isStopped) return
-    const isInTheWay = await this.#deps.log.purge()
-    if (isInTheWay && !this.#isStopped && !this.#isRestoring) await this.#deps.log.compact(this.#progress.index)
+    const needsCompaction = await this.#deps.log.purge()
+    if (needsCompaction && !this.#isStopped && !this.#isRestoring) await this.#deps.log.compact(this.#progress.index)
   }
 
   /** @param entries the snapshot data, if the message is a snapshot */
   step(message: Message, entries?: MetadataEntries): void {
     // Forwarded proposals are dropped: they could overwrite what a later leader has written.
-    if (this.#isStopped || message.type === 'propose' || !this.#embargo.lets(message)) return
+    if (this.#isStopped || message.type === 'propose' || !this.#voteGuard.allows(message)) return
     // Snapshot data is sent separately from the message, which is useless without it.
     if (message.type === 'snapshot' && entries === undefined) return
     const isPending = this.#node.pendingSnapshot?.index === message.snapshot?.index
@@ -216,9 +216,9 @@ export class MemberNode {
     this.#schedule()
   }
 
-  snapshotSent(id: MemberId, isTaken: boolean): void {
+  snapshotSent(id: MemberId, succeeded: boolean): void {
     if (this.#isStopped) return
-    this.#node.reportSnapshot(id, isTaken)
+    this.#node.reportSnapshot(id, succeeded)
     this.#schedule()
   }
 
@@ -263,13 +263,17 @@ export class MemberNode {
     this.#proposals.failAll(error)
   }
 
-  #propose(type: Entry['type'], changes: readonly MetadataChange[], give: (record: Uint8Array) => void): Promise<void> {
+  #propose(
+    type: Entry['type'],
+    changes: readonly MetadataChange[],
+    submit: (record: Uint8Array) => void,
+  ): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#isStopped || this.#node.role !== 'leader') throw new PdNotLeaderError(undefined)
       if (this.#proposals.count >= maxProposalCount) throw new PdBusyError('metadata changes', maxProposalCount)
       validateChanges(changes)
       try {
-        give(encodeRecord(0n, changes))
+        submit(encodeRecord(0n, changes))
       } catch (error) {
         if (!(error instanceof RaftProposalDroppedError)) throw error
         const isLeaving = this.#node.status.transferee !== 0 || !this.#node.progress.has(this.#options.id)
@@ -281,24 +285,24 @@ export class MemberNode {
     })
   }
 
-  #askForLease(): void {
-    if (this.leadingTerm !== undefined) this.#node.readIndex(this.#lease.ask())
+  #renewLease(): void {
+    if (this.leadingTerm !== undefined) this.#node.readIndex(this.#lease.beginRenewal())
   }
 
   #schedule(): void {
-    if (this.#isTurnDue || this.#isStopped) return
-    this.#isTurnDue = true
+    if (this.#isPollScheduled || this.#isStopped) return
+    this.#isPollScheduled = true
     // Batch everything that arrives before the microtask runs.
     queueMicrotask(() => {
-      this.#isTurnDue = false
-      this.#turn()
+      this.#isPollScheduled = false
+      this.#poll()
     })
   }
 
-  #turn(): void {
+  #poll(): void {
     while (!this.#isStopped && !this.#isRestoring && this.#node.hasReady) {
       // A snapshot replaces all state, so no other write may be in flight.
-      const isIdle = this.#underWay.length === 0 && this.#applyingCount === 0
+      const isIdle = this.#unpersisted.length === 0 && this.#applyingCount === 0
       if (this.#node.pendingSnapshot !== undefined && !isIdle) break
       this.#handle(this.#node.ready())
     }
@@ -308,7 +312,7 @@ export class MemberNode {
   #handle(ready: NumberedReady): void {
     const { softState, readStates, messages, committedEntries, snapshot } = ready
     if (softState !== undefined) this.#roleChanged()
-    for (const { context } of readStates) this.#lease.answered(context, this.#node.term)
+    for (const { context } of readStates) this.#lease.confirmRenewal(context, this.#node.term)
     if (readStates.length > 0) this.#deps.onChange()
     this.#send(messages)
     if (snapshot !== undefined) {
@@ -316,11 +320,11 @@ export class MemberNode {
       this.#writes.add(this.#restore(ready, snapshot))
       return
     }
-    const work: Work = { ready, isDurable: false }
-    this.#underWay.push(work)
+    const pending: PendingReady = { ready, isDurable: false }
+    this.#unpersisted.push(pending)
     const written = this.#deps.log.write(ready)
-    if (written === undefined) this.#durable(work)
-    else this.#writes.add(written.then(() => this.#durable(work)))
+    if (written === undefined) this.#onPersisted(pending)
+    else this.#writes.add(written.then(() => this.#onPersisted(pending)))
     for (const entry of committedEntries) this.#writes.add(this.#apply(entry))
   }
 
@@ -337,7 +341,7 @@ export class MemberNode {
       if (message.type === 'timeout-now') {
         // The receiver campaigns immediately, and the others may vote for it despite this leader's lease.
         this.#lease.forfeit(message.term)
-        this.#offeredTerm = message.term
+        this.#transferTerm = message.term
         this.#deps.onChange()
       }
       this.#deps.send(message)
@@ -345,11 +349,11 @@ export class MemberNode {
   }
 
   /** Messages that require persistence are sent in order, only after all earlier Readies are durable too. */
-  #durable(work: Work): void {
-    work.isDurable = true
+  #onPersisted(pending: PendingReady): void {
+    pending.isDurable = true
     if (this.#isStopped) return
-    while (this.#underWay[0]?.isDurable) {
-      const { ready } = this.#underWay.shift()!
+    while (this.#unpersisted[0]?.isDurable) {
+      const { ready } = this.#unpersisted.shift()!
       this.#send(ready.persistedMessages)
       this.#node.persisted(ready.number)
     }
@@ -369,13 +373,13 @@ export class MemberNode {
     this.#progress = progress
     this.#node.appliedTo(index)
     this.#proposals.applied(entry)
-    if (!wasLeading) this.#askForLease()
+    if (!wasLeading) this.#renewLease()
     if (entry.type !== 'normal') this.#deps.onChange()
     this.#schedule()
   }
 
   #effectOf({ type, data }: Entry): readonly MetadataChange[] {
-    if (type === 'normal') return changesIn(data)
+    if (type === 'normal') return decodeChanges(data)
     const change = eraftConfChanges.decode(type, data)
     try {
       this.#confState = this.#node.applyConfChange(change)
@@ -384,7 +388,7 @@ export class MemberNode {
       if (error instanceof RaftMembershipError) return []
       throw error
     }
-    return changesIn(change.context)
+    return decodeChanges(change.context)
   }
 
   async #restore(ready: NumberedReady, snapshot: Snapshot): Promise<void> {
@@ -410,7 +414,7 @@ export class MemberNode {
   }
 
   /** A member that cannot write must stop: it could acknowledge data that it has not persisted. */
-  #failed(error: Error): void {
+  #onWriteFailed(error: Error): void {
     if (this.#isStopped) return
     this.#halt(error)
     this.#deps.onFailed(error)
@@ -418,7 +422,7 @@ export class MemberNode {
 }
 
 /** Values are copied so that they do not retain the whole packet in memory. */
-function changesIn(record: Uint8Array): readonly MetadataChange[] {
+function decodeChanges(record: Uint8Array): readonly MetadataChange[] {
   if (record.length === 0) return []
   return decodeRecord('a Raft log entry', record).map(({ key, value }) => ({ key, value: value?.slice() }))
 }

@@ -18,20 +18,21 @@ import { isId } from '../argument-checks.ts'
 import { driverDeps, driverOptions } from '../open-arguments.ts'
 import { metadataKeys, PersistedValues } from '../persisted-values.ts'
 import {
+  defaultRewriteAfterBytes,
   type EmbeddedPlacementDriver,
   type PlacementDriverDeps,
   type PlacementDriverOptions,
-  rewriteAfterBytesDefault,
 } from '../placement-driver.ts'
 import { placementConfig } from '../schedule/placement-config.ts'
 import { GroupChanges } from './group-changes.ts'
+import { GroupDiscovery } from './group-discovery.ts'
 import { GroupLog } from './group-log.ts'
 import { groupKeys } from './group-records.ts'
-import { GroupSearch } from './group-search.ts'
-import { selfOf, sortedJoinList } from './join-list.ts'
-import { LeaderHandOver } from './leader-hand-over.ts'
+import { createMemberInfo, sortedJoinList } from './join-list.ts'
+import { LeaderTerm, rethrowUnexpected } from './leader-term.ts'
+import { LeaderTransfer } from './leader-transfer.ts'
+import { createGroup, type MemberDirectory, membersOf, openMemberDirectory, progressOf } from './member-directory.ts'
 import { JoinListError, MemberRemovedError } from './member-errors.ts'
-import { beginGroup, type MemberDirectory, membersOf, openMemberDirectory, progressOf } from './member-folder.ts'
 import {
   type GroupMember,
   isClientUrls,
@@ -40,11 +41,10 @@ import {
   type MemberId,
   type MemberInfo,
 } from './member-info.ts'
-import { type MemberAnswer, memberMethods } from './member-methods.ts'
+import { type DescribeResponse, memberMethods } from './member-methods.ts'
 import { MemberNode, type MemberNodeOptions } from './member-node.ts'
-import { MemberTraffic } from './member-traffic.ts'
+import { MemberTransport } from './member-transport.ts'
 import { ReplicatedMetadata } from './replicated-metadata.ts'
-import { Tenure, unlessExpected } from './tenure.ts'
 
 const isMemberDeps = is.having<PlacementDriverMemberDeps>({
   ...driverDeps,
@@ -76,7 +76,7 @@ export interface PlacementDriverMemberOptions extends PlacementDriverOptions {
   readonly tickMs?: number
 }
 
-const tickMsDefault = 25
+const defaultTickMs = 25
 /**
  * Two members that campaign in the same tick split the vote, which costs another election timeout. Short ticks make
  * this rare: with 100 ms ticks, one election in eight took more than two seconds.
@@ -87,7 +87,7 @@ const electionTicks = 40
  * to one eighth.
  */
 const leaseTicks = 32
-const searchTicks = 12
+const discoveryTicks = 12
 /** A leader whose disk stalls for this long transfers leadership, because all writes wait for that disk. */
 const maxStalledTicks = 80
 /** Interval between log engine purges. */
@@ -113,20 +113,20 @@ export class PlacementDriverMember {
   readonly #directory: MemberDirectory
   readonly #join: readonly string[]
   readonly #tickMs: number
-  readonly #traffic: MemberTraffic
-  readonly #search: GroupSearch
+  readonly #transport: MemberTransport
+  readonly #discovery: GroupDiscovery
   readonly #listeners = new Set<() => void>()
-  #tellFailed: (error: Error) => void = () => {}
+  #resolveFailed: (error: Error) => void = () => {}
   #node!: MemberNode
   #changes!: GroupChanges
-  #handOver!: LeaderHandOver
+  #leaderTransfer!: LeaderTransfer
   #members: readonly GroupMember[] = []
-  #tenure: Tenure | undefined
+  #leaderTerm: LeaderTerm | undefined
   #ticker: Timer | undefined
   #tickCount = 0
   #isRefreshDue = false
-  #lastTold = ''
-  #isOver = false
+  #lastNotified = ''
+  #isStopped = false
   #closing: Promise<void> | undefined
 
   private constructor(
@@ -139,13 +139,13 @@ export class PlacementDriverMember {
     this.#options = options
     this.#directory = directory
     this.#join = join
-    this.#tickMs = options.tickMs ?? tickMsDefault
-    this.self = selfOf(directory.id, options)
+    this.#tickMs = options.tickMs ?? defaultTickMs
+    this.self = createMemberInfo(directory.id, options)
     this.failed = new Promise((resolve) => {
-      this.#tellFailed = resolve
+      this.#resolveFailed = resolve
     })
     const timeoutMs = electionTicks * this.#tickMs
-    this.#traffic = new MemberTraffic(
+    this.#transport = new MemberTransport(
       {
         rpc: deps.rpc,
         self: this.self,
@@ -156,19 +156,19 @@ export class PlacementDriverMember {
       },
       { timeoutMs },
     )
-    this.#search = new GroupSearch(
+    this.#discovery = new GroupDiscovery(
       {
         rpc: deps.rpc,
         clock: deps.clock,
         self: this.self,
-        standing: () => this.#standing,
+        membership: () => this.#membership,
         leader: () => this.leader,
-        found: (members) => this.#found(members),
+        createGroup: (members) => this.#createGroup(members),
         cluster: () => this.clusterId?.toString(),
         onConflict: (reason) => this.#fail(new JoinListError(reason)),
         onChange: () => this.#notify(),
       },
-      { join, intervalMs: searchTicks * this.#tickMs, timeoutMs },
+      { join, intervalMs: discoveryTicks * this.#tickMs, timeoutMs },
     )
   }
 
@@ -191,18 +191,18 @@ export class PlacementDriverMember {
     checkArgument('deps', deps, isMemberDeps)
     checkArgument('options', options, isMemberOptions)
     placementConfig(options.placement)
-    const { directory, rewriteAfterBytes = rewriteAfterBytesDefault } = options
+    const { directory, rewriteAfterBytes = defaultRewriteAfterBytes } = options
     const join = sortedJoinList(options)
-    const folder = await openMemberDirectory(deps, { directory, rewriteAfterBytes })
+    const memberDirectory = await openMemberDirectory(deps, { directory, rewriteAfterBytes })
     try {
-      const member = new PlacementDriverMember(deps, options, folder, join)
-      await member.#start(folder.kind === 'new' ? 'new' : 'restored')
+      const member = new PlacementDriverMember(deps, options, memberDirectory, join)
+      await member.#start(memberDirectory.kind === 'new' ? 'new' : 'restored')
       member.#tick()
-      void member.#search.run()
+      void member.#discovery.run()
       return member
     } catch (error) {
-      await folder.store.close()
-      await folder.lock.release()
+      await memberDirectory.store.close()
+      await memberDirectory.lock.release()
       throw error
     }
   }
@@ -212,8 +212,8 @@ export class PlacementDriverMember {
    * instance, and an old one no longer issues timestamps.
    */
   get current(): EmbeddedPlacementDriver | undefined {
-    const tenure = this.#tenure
-    return tenure !== undefined && this.#node.holds(tenure.term) ? tenure.driver : undefined
+    const leaderTerm = this.#leaderTerm
+    return leaderTerm !== undefined && this.#node.holdsLease(leaderTerm.term) ? leaderTerm.driver : undefined
   }
 
   /** The cluster's id; `undefined` until this member belongs to one. */
@@ -235,15 +235,15 @@ export class PlacementDriverMember {
    * Human-readable description of what this member is waiting for before it can join a cluster; `undefined` once it has
    * joined.
    */
-  get waitsFor(): string | undefined {
-    return this.#search.waitsFor
+  get waitingFor(): string | undefined {
+    return this.#discovery.waitingFor
   }
 
   /** The internal member-to-member RPCs. Serve them at the first of `clientUrls`. */
   get methods(): MethodBinding[] {
     return [
-      ...this.#traffic.methods,
-      unary(memberMethods.look, (): MemberAnswer => {
+      ...this.#transport.methods,
+      unary(memberMethods.describe, (): DescribeResponse => {
         const cluster = this.clusterId?.toString()
         return { self: this.self, cluster, leader: this.leader, join: this.#join }
       }),
@@ -264,7 +264,7 @@ export class PlacementDriverMember {
    * Calls `listener` after each change of the members, the leader, `current` or `waitingFor`.
    * @returns an unsubscribe function
    */
-  follow(listener: () => void): () => void {
+  subscribe(listener: () => void): () => void {
     checkArgument('listener', listener, is.function)
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
@@ -298,7 +298,7 @@ export class PlacementDriverMember {
    */
   async transferLeader(id: MemberId): Promise<void> {
     checkArgument('id', id, isId)
-    return this.#handOver.to(id)
+    return this.#leaderTransfer.to(id)
   }
 
   /**
@@ -307,7 +307,7 @@ export class PlacementDriverMember {
    * @throws PdNotLeaderError, MemberChangeError if no other member can become the leader
    */
   resign(): Promise<void> {
-    return this.#handOver.toAnyone()
+    return this.#leaderTransfer.toBestSuccessor()
   }
 
   /**
@@ -320,35 +320,35 @@ export class PlacementDriverMember {
   }
 
   async #close(): Promise<void> {
-    this.#search.close()
+    this.#discovery.close()
     // Keep ticking meanwhile: without a quorum, ticks make the node step down, so pending commits cannot hang forever.
-    await this.#endTenure()
+    await this.#endLeaderTerm()
     this.#halt()
     await this.#directory.store.close()
     await this.#directory.lock.release()
   }
 
   #halt(): void {
-    this.#isOver = true
+    this.#isStopped = true
     this.#ticker?.cancel()
-    this.#search.close()
+    this.#discovery.close()
     this.#node.stop()
-    this.#traffic.close()
+    this.#transport.close()
   }
 
   #fail(error: Error): void {
-    if (this.#isOver) return
+    if (this.#isStopped) return
     this.#halt()
-    void this.#endTenure()
-    this.#tellFailed(error)
+    void this.#endLeaderTerm()
+    this.#resolveFailed(error)
     this.#notify()
   }
 
-  async #start(past: MemberNodeOptions['past']): Promise<void> {
+  async #start(startup: MemberNodeOptions['startup']): Promise<void> {
     const { clock, random, logEngine } = this.#deps
     const { store } = this.#directory
     const progress = progressOf(store)
-    const log = await GroupLog.open(logEngine, progress, () => this.#traffic.capture())
+    const log = await GroupLog.open(logEngine, progress, () => this.#transport.capture())
     this.#node = new MemberNode(
       {
         clock,
@@ -356,12 +356,12 @@ export class PlacementDriverMember {
         store,
         log,
         progress,
-        send: (message) => this.#traffic.send(message),
-        flush: () => this.#traffic.flush(),
+        send: (message) => this.#transport.send(message),
+        flush: () => this.#transport.flush(),
         onChange: () => this.#scheduleRefresh(),
         onFailed: (error) => this.#fail(error),
       },
-      { id: this.self.id, electionTicks, leaseMs: leaseTicks * this.#tickMs, past },
+      { id: this.self.id, electionTicks, leaseMs: leaseTicks * this.#tickMs, startup },
     )
     this.#changes = new GroupChanges({
       node: this.#node,
@@ -369,14 +369,14 @@ export class PlacementDriverMember {
       members: () => this.#members,
       isRemoved: (id) => store.get(groupKeys.removed(id)) !== undefined,
     })
-    this.#handOver = new LeaderHandOver(
+    this.#leaderTransfer = new LeaderTransfer(
       {
         clock,
         node: this.#node,
         self: this.self.id,
         memberOf: (id) => this.#memberOf(id),
         successor: () => this.#changes.bestSuccessor(),
-        follow: (listener) => this.follow(listener),
+        subscribe: (listener) => this.subscribe(listener),
       },
       { timeoutMs: 2 * electionTicks * this.#tickMs },
     )
@@ -384,19 +384,19 @@ export class PlacementDriverMember {
   }
 
   /** Creates a new group, if this member still belongs to none. */
-  async #found(members: readonly MemberInfo[]): Promise<void> {
+  async #createGroup(members: readonly MemberInfo[]): Promise<void> {
     const { clock, random, logEngine } = this.#deps
-    if (!this.#node.isFresh || this.#isOver) return
+    if (!this.#node.isFresh || this.#isStopped) return
     this.#node.stop()
     try {
-      await beginGroup({ store: this.#directory.store, logEngine, random }, members, clock.unixMs())
-      if (!this.#isOver) await this.#start('founder')
+      await createGroup({ store: this.#directory.store, logEngine, random }, members, clock.unixMs())
+      if (!this.#isStopped) await this.#start('creator')
     } catch (error) {
       this.#fail(error as Error)
     }
   }
 
-  get #standing(): 'none' | 'outdated' | 'known' {
+  get #membership(): 'none' | 'outdated' | 'known' {
     if (this.#node.isFresh) return 'none'
     const known = this.#memberOf(this.self.id)
     return known !== undefined && isSameInfo(known, this.self) ? 'known' : 'outdated'
@@ -412,14 +412,14 @@ export class PlacementDriverMember {
 
   #tick(): void {
     this.#ticker = this.#deps.clock.after(this.#tickMs, () => {
-      if (this.#isOver) return
+      if (this.#isStopped) return
       this.#tick()
       this.#node.tick()
       // A removed leader transfers on a tick rather than immediately: the others cannot take over until they have
       // applied the removal.
-      if (this.#isRemoved || this.#node.stalledMs > maxStalledTicks * this.#tickMs) this.#handOver.offer()
+      if (this.#isRemoved || this.#node.stalledMs > maxStalledTicks * this.#tickMs) this.#leaderTransfer.tryStart()
       // Failures are retried on the next tick.
-      this.#changes.promote().catch(unlessExpected)
+      this.#changes.promote().catch(rethrowUnexpected)
       if (++this.#tickCount % purgeTicks === 0) this.#node.purge().catch((error: Error) => this.#purgeFailed(error))
     })
   }
@@ -435,7 +435,7 @@ export class PlacementDriverMember {
     this.#isRefreshDue = true
     queueMicrotask(() => {
       this.#isRefreshDue = false
-      if (!this.#isOver) this.#refresh()
+      if (!this.#isStopped) this.#refresh()
     })
   }
 
@@ -444,42 +444,42 @@ export class PlacementDriverMember {
     const node = this.#node
     this.#members = membersOf(store, node.progress.confState)
     const term = node.leadingTerm
-    if (this.#tenure !== undefined && this.#tenure.term !== term) void this.#endTenure()
-    if (this.#tenure === undefined && this.#closing === undefined && term !== undefined && node.holds(term)) {
-      this.#beginTenure(term)
+    if (this.#leaderTerm !== undefined && this.#leaderTerm.term !== term) void this.#endLeaderTerm()
+    if (this.#leaderTerm === undefined && this.#closing === undefined && term !== undefined && node.holdsLease(term)) {
+      this.#beginLeaderTerm(term)
     }
     if (this.#isRemoved && node.status.role !== 'leader') this.#fail(new MemberRemovedError(this.self.id))
     this.#notify()
   }
 
-  #beginTenure(term: Term): void {
+  #beginLeaderTerm(term: Term): void {
     const deps = { store: this.#directory.store, node: this.#node, leader: () => this.leader }
     const options = { ...this.#options, name: this.self.name }
     try {
-      this.#tenure = new Tenure(this.#deps, options, new ReplicatedMetadata(deps, term), term)
+      this.#leaderTerm = new LeaderTerm(this.#deps, options, new ReplicatedMetadata(deps, term), term)
     } catch (error) {
       this.#fail(error as Error)
     }
   }
 
-  async #endTenure(): Promise<void> {
-    const tenure = this.#tenure
-    this.#tenure = undefined
-    await tenure?.end()
+  async #endLeaderTerm(): Promise<void> {
+    const leaderTerm = this.#leaderTerm
+    this.#leaderTerm = undefined
+    await leaderTerm?.end()
   }
 
   #notify(): void {
-    const { leader, current, members, waitsFor } = this
+    const { leader, current, members, waitingFor } = this
     const state = JSON.stringify([
       leader?.id,
-      this.#tenure?.term,
+      this.#leaderTerm?.term,
       current !== undefined,
       members,
-      waitsFor,
-      this.#isOver,
+      waitingFor,
+      this.#isStopped,
     ])
-    if (state === this.#lastTold) return
-    this.#lastTold = state
+    if (state === this.#lastNotified) return
+    this.#lastNotified = state
     for (const listener of [...this.#listeners]) listener()
   }
 }

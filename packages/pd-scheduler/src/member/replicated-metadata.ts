@@ -43,6 +43,6 @@ export class ReplicatedMetadata implements Metadata {
 
   checkCurrent(): void {
     const { node, leader } = this.#deps
-    if (!node.holds(this.#term)) throw new PdNotLeaderError(leader())
+    if (!node.holdsLease(this.#term)) throw new PdNotLeaderError(leader())
   }
 }

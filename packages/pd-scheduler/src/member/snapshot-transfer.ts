@@ -67,7 +67,7 @@ export class IncomingSnapshots {
    * Returns all entries when this is the last part.
    * @throws RpcStatusError when a part before this one is missing
    */
-  take({ from, transfer, part, record, message }: SnapshotPacket): MetadataEntries | undefined {
+  addPart({ from, transfer, part, record, message }: SnapshotPacket): MetadataEntries | undefined {
     if (part === 0) this.#incoming.set(from.id, { transfer, nextPart: 0, entries: new Map() })
     const incoming = this.#incoming.get(from.id)
     if (incoming?.transfer !== transfer || incoming.nextPart !== part) {

@@ -4,13 +4,13 @@ import { type RegionState, withMovedPeer } from '../region-state.ts'
 import type { ClusterView, StoreView } from './cluster-view.ts'
 import { minWeight } from './leader-loads.ts'
 import type { OperatorPlan } from './operator-plan.ts'
-import { drawRegions } from './region-draw.ts'
-import { isSettled, placesOf } from './region-health.ts'
-import { mayTakeReplica } from './replica-move.ts'
-import { leaderCandidates } from './store-choice.ts'
+import { isHealthyAndReplicated, placementOf } from './region-health.ts'
+import { sampleRegions } from './region-sampling.ts'
+import { canAcceptReplica } from './replica-move.ts'
+import { leaderCandidates } from './store-filters.ts'
 
 /** Maximum number of regions sampled per list to find one that can move. */
-const maxLooks = 64
+const maxRegionsSampled = 64
 const automaticTolerance = 0.02
 
 /**
@@ -47,12 +47,13 @@ function moveReplica(
   view: ClusterView,
 ): OperatorPlan | undefined {
   const { region, approximateSizeMiB: sizeMiB } = state
-  if (!isSettled(state, view) || !view.hasRoom(source.id, 'remove-peer', sizeMiB)) return undefined
-  const target = targets.find((store) => mayTakeReplica(view, state, source, store))
+  if (!isHealthyAndReplicated(state, view) || !view.isWithinStoreLimit(source.id, 'remove-peer', sizeMiB))
+    return undefined
+  const target = targets.find((store) => canAcceptReplica(view, state, source, store))
   if (target === undefined) return undefined
-  const places = placesOf(withMovedPeer(state, source.id, target.id))
-  const leaders = leaderCandidates(view, places.voters, region)
-  return { reason: 'balance-region', kind: 'region', state, ...places, leaders }
+  const placement = placementOf(withMovedPeer(state, source.id, target.id))
+  const leaders = leaderCandidates(view, placement.voters, region)
+  return { reason: 'balance-region', kind: 'region', state, ...placement, leaders }
 }
 
 /** The minimum score difference that justifies a move. It grows with the number of regions. */
@@ -72,8 +73,8 @@ function firstOf(
   random: Random,
   plan: (state: RegionState) => OperatorPlan | undefined,
 ): OperatorPlan | undefined {
-  for (const state of drawRegions(list, view, random, maxLooks)) {
-    if (view.hasOperator(state.region.id) || !view.isHeard(state)) continue
+  for (const state of sampleRegions(list, view, random, maxRegionsSampled)) {
+    if (view.hasOperator(state.region.id) || !view.hasLeaderStream(state)) continue
     // Hot regions are left to the hot region scheduler. Otherwise the two would move them back and forth.
     if (view.flows.isHot(state.region.id, view.config.hotRegionCacheHitsThreshold)) continue
     const found = plan(state)

@@ -6,48 +6,48 @@ import type { OperatorKind, OperatorPlan } from './operator-plan.ts'
 export type SchedulerSettings = Readonly<Record<string, unknown>>
 
 /** The input to one run of a scheduler. */
-export interface SchedulerTurn {
+export interface ScheduleContext {
   readonly now: Instant
   /** How many more operators the schedule limit of the scheduler's kind allows. At least 1. */
-  readonly roomCount: number
+  readonly freeSlots: number
   /** Running operators of this kind. Default: 0. */
   readonly runningCount?: number
   readonly random: Random
   /** The operator whose completion triggered this run. Omitted if a timer triggered it. */
-  readonly ended?: EndedOperator
+  readonly finished?: FinishedOperator
 }
 
 /** An operator that has just finished. */
-export interface EndedOperator {
+export interface FinishedOperator {
   readonly isSuccess: boolean
-  readonly tookMs: number
+  readonly durationMs: number
 }
 
 /** The result of one run of a scheduler. */
-export interface SchedulerVerdict {
+export interface ScheduleResult {
   /**
    * At most `freeSlots` plans, each for a different region. They are started in order, as far as the store limits
    * allow.
    */
   readonly plans: readonly OperatorPlan[]
   /** Moves that are still needed, including `plans`. Omitted if unknown. */
-  readonly wantedCount?: number
+  readonly pendingMoves?: number
   /**
    * One sentence for users on what blocked the scheduler, or why nothing needs to move. Omitted if all needed moves
    * were planned.
    */
-  readonly held?: string
+  readonly explanation?: string
   /** Set if the scheduler has changed its own settings, which are then persisted. */
   readonly settings?: SchedulerSettings
   /**
    * Delay until the next run. 0 runs it again immediately, with the influence of these plans. The next run comes
    * earlier if an operator of the scheduler's kind finishes.
    */
-  readonly nextMs: number
+  readonly nextRunMs: number
   /** True if finishing operators must not trigger a run before `nextRunMs` has passed since the start of this one. */
-  readonly isPaced?: boolean
+  readonly hasFixedInterval?: boolean
   /** False if the plans were computed in an earlier run, so that this run was nearly free. Default: true. */
-  readonly hasLooked?: boolean
+  readonly hasScanned?: boolean
 }
 
 /**
@@ -70,7 +70,7 @@ export interface ClusterScheduler {
    * or from them.
    */
   readonly pausedStores?: readonly StoreId[]
-  plan(view: ClusterView, turn: SchedulerTurn): SchedulerVerdict
+  plan(view: ClusterView, context: ScheduleContext): ScheduleResult
 }
 
 /** A type of scheduler that can be added. */
@@ -92,11 +92,11 @@ export interface SchedulerType {
    * being added. Default: the request's fields overwrite those of the settings.
    * @throws InvalidSchedulerError, StoreNotFoundError
    */
-  change?(present: SchedulerSettings, request: SchedulerSettings, view: ClusterView): SchedulerSettings
+  change?(current: SchedulerSettings, request: SchedulerSettings, view: ClusterView): SchedulerSettings
   /**
    * Removes a store from the settings. Returns `undefined` if it was the last one, which removes the scheduler. Omitted
    * if the settings list no stores.
    * @throws SchedulerStoreNotFoundError
    */
-  withoutStore?(present: SchedulerSettings, id: StoreId): SchedulerSettings | undefined
+  withoutStore?(current: SchedulerSettings, id: StoreId): SchedulerSettings | undefined
 }

@@ -1,8 +1,8 @@
 import type { RegionId, StoreId, StoreLabel } from '@stratakv/core'
 import type { RegionState } from '../region-state.ts'
-import type { RegionDirectory, StoreLoad } from '../reported-regions.ts'
+import type { RegionLookup, StoreLoad } from '../regions-info.ts'
 import type { StoreStateName, StoreWeights } from '../stores.ts'
-import type { FlowDirectory } from './flow/region-flows.ts'
+import type { FlowStats } from './flow/region-flows.ts'
 import type { RegionLabels } from './placement/region-label.ts'
 import type { RuleIndex } from './placement/rule-set.ts'
 import type { PlacementConfig } from './placement-config.ts'
@@ -23,7 +23,7 @@ export interface StoreView {
   readonly snapshotCount: number
   readonly weights: StoreWeights
   /** False if the store has been flapping. Balancers transfer no leaders to it until it has stayed up for a while. */
-  readonly isSteady: boolean
+  readonly isStable: boolean
   /** True when a label of the store has the property `reject-leader`: it should have no leaders. */
   readonly isLeaderRejected: boolean
   /** True if one scheduler, such as evict-leader, has exclusive control of this store's leaders. */
@@ -48,7 +48,7 @@ export interface StoreInfluence {
   /** Leader transfers in flight to or from the store. */
   readonly leaderTransferCount: number
   /** Replicas that running operators will still add to the store. */
-  readonly arrivingCount: number
+  readonly incomingPeerCount: number
 }
 
 /** A point-in-time view of the cluster, and the only input of checkers and schedulers. */
@@ -56,23 +56,23 @@ export interface ClusterView {
   readonly config: PlacementConfig
   /** In order of their ids, without tombstones. */
   readonly stores: readonly StoreView[]
-  readonly regions: RegionDirectory
+  readonly regions: RegionLookup
   /** The placement rules for each key. */
   readonly rules: RuleIndex
   /** Region labels, as opposed to store labels. */
   readonly labels: RegionLabels
   /** The traffic of regions and stores. */
-  readonly flows: FlowDirectory
+  readonly flows: FlowStats
   store(id: StoreId): StoreView | undefined
   influence(id: StoreId): StoreInfluence
   /** True when the region has an operator. Nothing else is planned for it then. */
   hasOperator(id: RegionId): boolean
   /** True if the store of the region's leader has a heartbeat stream, so that it can receive operator steps. */
-  isHeard(state: RegionState): boolean
+  hasLeaderStream(state: RegionState): boolean
   /** True when the store limit lets a replica of this size be added or removed now. */
-  hasRoom(id: StoreId, flow: 'add-peer' | 'remove-peer', sizeMiB: number): boolean
+  isWithinStoreLimit(id: StoreId, flow: 'add-peer' | 'remove-peer', sizeMiB: number): boolean
   /** True when the region was split within `split-merge-interval`. */
-  isFreshlySplit(id: RegionId): boolean
+  isRecentlySplit(id: RegionId): boolean
 }
 
 export const noInfluence: StoreInfluence = {
@@ -81,5 +81,5 @@ export const noInfluence: StoreInfluence = {
   leaderCount: 0,
   leaderSizeMiB: 0,
   leaderTransferCount: 0,
-  arrivingCount: 0,
+  incomingPeerCount: 0,
 }

@@ -20,7 +20,7 @@ export class Influences {
   /** Adds an operator, or updates its contribution after it has advanced. */
   put(operator: Operator): void {
     this.delete(operator)
-    const part = partOf(operator)
+    const part = influenceOf(operator)
     if (part.size === 0) return
     this.#parts.set(operator, part)
     for (const [id, influence] of part) this.#add(id, influence, 1)
@@ -49,10 +49,10 @@ function addTo(sum: Influence, influence: StoreInfluence, sign: 1 | -1): void {
   sum.leaderCount += sign * influence.leaderCount
   sum.leaderSizeMiB += sign * influence.leaderSizeMiB
   sum.leaderTransferCount += sign * influence.leaderTransferCount
-  sum.arrivingCount += sign * influence.arrivingCount
+  sum.incomingPeerCount += sign * influence.incomingPeerCount
 }
 
-function partOf(operator: Operator): ReadonlyMap<StoreId, StoreInfluence> {
+function influenceOf(operator: Operator): ReadonlyMap<StoreId, StoreInfluence> {
   const part = new Map<StoreId, Influence>()
   const { sizeMiB } = operator
   const change = (id: StoreId, influence: Partial<StoreInfluence>) => {
@@ -61,9 +61,9 @@ function partOf(operator: Operator): ReadonlyMap<StoreId, StoreInfluence> {
     part.set(id, known)
   }
   const { gained, lost } = operator.moves()
-  for (const id of gained) change(id, { regionCount: 1, regionSizeMiB: sizeMiB, arrivingCount: 1 })
+  for (const id of gained) change(id, { regionCount: 1, regionSizeMiB: sizeMiB, incomingPeerCount: 1 })
   for (const id of lost) change(id, { regionCount: -1, regionSizeMiB: -sizeMiB })
-  const [from, to] = [operator.state.leader?.storeId, operator.leaderInTheEnd()]
+  const [from, to] = [operator.state.leader?.storeId, operator.finalLeaderStore()]
   if (from !== to && from !== undefined && to !== undefined) {
     change(from, { leaderCount: -1, leaderSizeMiB: -sizeMiB, leaderTransferCount: 1 })
     change(to, { leaderCount: 1, leaderSizeMiB: sizeMiB, leaderTransferCount: 1 })

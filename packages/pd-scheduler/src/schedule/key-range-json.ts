@@ -1,4 +1,4 @@
-import type { KeyRange } from './key-ranges.ts'
+import type { KeyRange } from '@stratakv/core'
 
 /** A range in the settings of a scheduler. Keys are in Base64, as Go writes bytes into JSON. */
 export interface KeyRangeJson {

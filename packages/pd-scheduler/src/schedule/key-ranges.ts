@@ -1,10 +1,4 @@
-import { compareBytes, type Region } from '@stratakv/core'
-
-/** Keys from `start` up to, but not including, `end`. An empty `end` means no limit. */
-export interface KeyRange {
-  readonly start: Uint8Array
-  readonly end: Uint8Array
-}
+import { compareBytes, type KeyRange, type Region } from '@stratakv/core'
 
 /** True when one of the ranges holds the whole region. */
 export function isWithin({ startKey, endKey }: Region, ranges: readonly KeyRange[]): boolean {

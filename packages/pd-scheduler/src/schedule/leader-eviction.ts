@@ -1,18 +1,18 @@
-import type { StoreId } from '@stratakv/core'
+import type { KeyRange, StoreId } from '@stratakv/core'
 import type { RegionState } from '../region-state.ts'
-import type { SchedulerTurn, SchedulerVerdict } from './cluster-scheduler.ts'
+import type { ScheduleContext, ScheduleResult } from './cluster-scheduler.ts'
 import type { ClusterView } from './cluster-view.ts'
-import { isWithin, type KeyRange } from './key-ranges.ts'
+import { isWithin } from './key-ranges.ts'
 import type { OperatorPlan } from './operator-plan.ts'
 import { isVoter } from './operator-step.ts'
 import { rulesAllowLeader } from './placement/permitted-moves.ts'
 import { isSchedulingDenied } from './placement/region-label.ts'
-import { drawRegions } from './region-draw.ts'
-import { placesOf, storeIds } from './region-health.ts'
-import { canLead, leaderCount } from './store-choice.ts'
+import { placementOf, storeIds } from './region-health.ts'
+import { sampleRegions } from './region-sampling.ts'
+import { canHoldLeaders, leaderCount } from './store-filters.ts'
 
 /** A store that should have no leaders in these ranges. */
-export interface LeaderlessStore {
+export interface EvictedStore {
   readonly id: StoreId
   readonly ranges: readonly KeyRange[]
 }
@@ -21,15 +21,15 @@ export interface LeaderlessStore {
  * Limit on concurrent leader transfers, shared by all schedulers of this kind. A transfer takes about 20 ms, so this
  * drains thousands of leaders within seconds without stalling the two stores that take over.
  */
-export const maxEvictionsRunning = 64
+export const maxConcurrentEvictions = 64
 
 /** Poll interval for a drained store. A new leader there is detected immediately from its heartbeat. */
-const idleMs = 500
+const idleIntervalMs = 500
 
 /** Why a leader cannot be evicted. */
-type Obstacle = 'no-replica' | 'no-store' | 'operator' | 'unheard' | 'denied'
+type Blocker = 'no-replica' | 'no-store' | 'operator' | 'no-stream' | 'denied'
 
-const obstacleTexts: Readonly<Record<Obstacle, readonly [one: string, many: string]>> = {
+const blockerMessages: Readonly<Record<Blocker, readonly [one: string, many: string]>> = {
   'no-replica': ['region has no other replica that has caught up', 'regions have no other replica that has caught up'],
   'no-store': [
     'region has no follower on a store that can accept leaders',
@@ -37,7 +37,7 @@ const obstacleTexts: Readonly<Record<Obstacle, readonly [one: string, many: stri
   ],
   operator: ['region already has a running operator', 'regions already have a running operator'],
   denied: ['region has the label schedule=deny', 'regions have the label schedule=deny'],
-  unheard: ['region has a leader without a heartbeat stream', 'regions have a leader without a heartbeat stream'],
+  'no-stream': ['region has a leader without a heartbeat stream', 'regions have a leader without a heartbeat stream'],
 }
 
 /**
@@ -46,84 +46,91 @@ const obstacleTexts: Readonly<Record<Obstacle, readonly [one: string, many: stri
  */
 export function evictLeaders(
   view: ClusterView,
-  stores: readonly LeaderlessStore[],
+  stores: readonly EvictedStore[],
   reason: string,
-  { roomCount, random }: SchedulerTurn,
-): SchedulerVerdict {
+  { freeSlots, random }: ScheduleContext,
+): ScheduleResult {
   const plans: OperatorPlan[] = []
   const gained = new Map<StoreId, number>()
-  const obstacles = new Map<Obstacle, number>()
-  let leftCount = 0
+  const blockers = new Map<Blocker, number>()
+  let remainingCount = 0
   let leavingCount = 0
   for (const { id, ranges } of stores) {
     const list = view.regions.leadersOn(id)
     const leaving = Math.max(0, -view.influence(id).leaderCount)
     leavingCount += leaving
-    leftCount += Math.max(0, list.count - leaving)
-    for (const state of drawRegions(list, view, random)) {
-      if (plans.length === roomCount) break
+    remainingCount += Math.max(0, list.count - leaving)
+    for (const state of sampleRegions(list, view, random)) {
+      if (plans.length === freeSlots) break
       if (!isWithin(state.region, ranges)) continue
       const target = newLeader(view, state, gained)
       if (typeof target === 'string') {
-        obstacles.set(target, (obstacles.get(target) ?? 0) + 1)
+        blockers.set(target, (blockers.get(target) ?? 0) + 1)
         continue
       }
       gained.set(target, (gained.get(target) ?? 0) + 1)
       plans.push(transferPlan(state, target, reason))
     }
   }
-  if (plans.length === roomCount) return { plans, wantedCount: Math.max(leftCount, plans.length), nextMs: 0 }
+  if (plans.length === freeSlots) return { plans, pendingMoves: Math.max(remainingCount, plans.length), nextRunMs: 0 }
   // All leaders were checked. Those already being transferred have an operator too, but are not blocked.
-  const busyCount = Math.max(0, (obstacles.get('operator') ?? 0) - leavingCount)
-  obstacles.set('operator', busyCount)
-  const heldCount = [...obstacles.values()].reduce((sum, count) => sum + count, 0)
-  if (heldCount > 0) return { plans, wantedCount: plans.length + heldCount, held: explain(obstacles), nextMs: idleMs }
-  if (plans.length > 0) return { plans, wantedCount: plans.length, nextMs: idleMs }
-  if (leavingCount > 0) return { plans, wantedCount: leavingCount, held: onTheirWay(leavingCount), nextMs: idleMs }
-  return { plans, wantedCount: 0, held: nothingLeft(stores), nextMs: idleMs }
+  const busyCount = Math.max(0, (blockers.get('operator') ?? 0) - leavingCount)
+  blockers.set('operator', busyCount)
+  const blockedCount = [...blockers.values()].reduce((sum, count) => sum + count, 0)
+  if (blockedCount > 0)
+    return {
+      plans,
+      pendingMoves: plans.length + blockedCount,
+      explanation: explain(blockers),
+      nextRunMs: idleIntervalMs,
+    }
+  if (plans.length > 0) return { plans, pendingMoves: plans.length, nextRunMs: idleIntervalMs }
+  if (leavingCount > 0)
+    return { plans, pendingMoves: leavingCount, explanation: describeInFlight(leavingCount), nextRunMs: idleIntervalMs }
+  return { plans, pendingMoves: 0, explanation: describeDone(stores), nextRunMs: idleIntervalMs }
 }
 
 /** A plan that only moves the leader. */
 export function transferPlan(state: RegionState, to: StoreId, reason: string): OperatorPlan {
-  return { reason, kind: 'leader', state, ...placesOf(state), leader: to, leaders: [to] }
+  return { reason, kind: 'leader', state, ...placementOf(state), leader: to, leaders: [to] }
 }
 
 /** The store with the fewest leaders among those that can take over the region, or why there is none. */
-function newLeader(view: ClusterView, state: RegionState, gained: ReadonlyMap<StoreId, number>): StoreId | Obstacle {
+function newLeader(view: ClusterView, state: RegionState, gained: ReadonlyMap<StoreId, number>): StoreId | Blocker {
   const { region } = state
   if (view.hasOperator(region.id)) return 'operator'
-  if (!view.isHeard(state)) return 'unheard'
+  if (!view.hasLeaderStream(state)) return 'no-stream'
   if (isSchedulingDenied(region, view.labels)) return 'denied'
-  const ready = followersThatCaughtUp(state)
+  const ready = caughtUpFollowers(state)
   if (ready.length === 0) return 'no-replica'
   const countOf = (id: StoreId) => leaderCount(view, id) + (gained.get(id) ?? 0)
-  const allowed = ready.filter((id) => canLead(view.store(id)) && rulesAllowLeader(state, id, view))
+  const allowed = ready.filter((id) => canHoldLeaders(view.store(id)) && rulesAllowLeader(state, id, view))
   // The leader has to leave, so a store that is flapping is better than none.
-  const steady = allowed.filter((id) => view.store(id)!.isSteady)
-  const [first, ...others] = steady.length > 0 ? steady : allowed
+  const stable = allowed.filter((id) => view.store(id)!.isStable)
+  const [first, ...others] = stable.length > 0 ? stable : allowed
   if (first === undefined) return 'no-store'
   return others.reduce((best, id) => (countOf(id) < countOf(best) ? id : best), first)
 }
 
 /** The stores of the follower voters that are neither down nor pending. */
-export function followersThatCaughtUp({ region, leader, downPeers, pendingPeers }: RegionState): StoreId[] {
+export function caughtUpFollowers({ region, leader, downPeers, pendingPeers }: RegionState): StoreId[] {
   const isBehind = (id: number) =>
     pendingPeers.some((pending) => pending.id === id) || downPeers.some(({ peer }) => peer.id === id)
   return storeIds(region.peers.filter((peer) => peer.id !== leader?.id && isVoter(peer) && !isBehind(peer.id)))
 }
 
-function explain(obstacles: ReadonlyMap<Obstacle, number>): string {
-  return [...obstacles]
+function explain(blockers: ReadonlyMap<Blocker, number>): string {
+  return [...blockers]
     .filter(([, count]) => count > 0)
-    .map(([obstacle, count]) => `${count} ${obstacleTexts[obstacle][count === 1 ? 0 : 1]}`)
+    .map(([blocker, count]) => `${count} ${blockerMessages[blocker][count === 1 ? 0 : 1]}`)
     .join('; ')
 }
 
-function onTheirWay(count: number): string {
+function describeInFlight(count: number): string {
   return count === 1 ? 'the last leader is being transferred' : `the last ${count} leaders are being transferred`
 }
 
-function nothingLeft(stores: readonly LeaderlessStore[]): string {
+function describeDone(stores: readonly EvictedStore[]): string {
   const names = stores.map(({ id }) => id).join(', ')
   return stores.length === 1 ? `store ${names} has no leader left` : `stores ${names} have no leader left`
 }

@@ -46,7 +46,7 @@ export class LeaderLoads {
    * True if the source's score is still at least the target's after the move. Each such move improves the balance, so
    * balancing converges and no move reverses an earlier one.
    */
-  evens(source: StoreView, target: StoreView, cost: number): boolean {
+  improvesBalance(source: StoreView, target: StoreView, cost: number): boolean {
     return (this.of(source) - cost) / weightOf(source) >= (this.of(target) + cost) / weightOf(target)
   }
 

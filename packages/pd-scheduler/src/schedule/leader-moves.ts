@@ -1,14 +1,14 @@
-import type { Random, RegionId, StoreId } from '@stratakv/core'
+import type { KeyRange, Random, RegionId, StoreId } from '@stratakv/core'
 import type { RegionState } from '../region-state.ts'
 import type { ClusterView, StoreView } from './cluster-view.ts'
-import { isWithin, type KeyRange } from './key-ranges.ts'
+import { isWithin } from './key-ranges.ts'
 import { transferPlan } from './leader-eviction.ts'
 import { LeaderLoads, weightOf } from './leader-loads.ts'
 import type { OperatorPlan } from './operator-plan.ts'
-import { mayTakeLead } from './placement/permitted-moves.ts'
-import { drawRegions } from './region-draw.ts'
-import { isSettled } from './region-health.ts'
-import { mayLead } from './store-choice.ts'
+import { canBecomeLeader } from './placement/permitted-moves.ts'
+import { isHealthyAndReplicated } from './region-health.ts'
+import { sampleRegions } from './region-sampling.ts'
+import { canBeLeaderTarget } from './store-filters.ts'
 
 /** A planned leader transfer to a follower of the region. */
 export interface LeaderMove {
@@ -21,7 +21,7 @@ export interface LeaderMove {
  * Maximum number of regions that one call of {@link planLeaderMoves} examines. A store with 100,000 leaders takes
  * several calls.
  */
-const maxLooks = 8192
+const maxRegionsSampled = 8192
 /** Stores may differ by this fraction of their mean load before anything moves. */
 const automaticTolerance = 0.02
 
@@ -31,22 +31,22 @@ const automaticTolerance = 0.02
  *
  * @param isBalancing true if balancing is already in progress; the tolerance is then ignored
  */
-export function leadersToMove(view: ClusterView, isBegun: boolean): number {
+export function leadersToMove(view: ClusterView, isBalancing: boolean): number {
   const loads = new LeaderLoads(view)
-  const takers = view.stores.filter(mayLead)
-  const givers = view.stores.filter(mayGive)
-  if (takers.length === 0 || givers.length === 0) return 0
-  const [mean, cost] = [meanScore(takers, loads), loads.meanCost(givers)]
-  const highest = givers.reduce((best, store) => (loads.score(store) > loads.score(best) ? store : best))
-  const lowest = takers.reduce((best, store) => (loads.score(store) < loads.score(best) ? store : best))
-  const tolerance = isBegun ? 0 : mean * (view.config.tolerantSizeRatio || automaticTolerance)
+  const targetStores = view.stores.filter(canBeLeaderTarget)
+  const sourceStores = view.stores.filter(canBeLeaderSource)
+  if (targetStores.length === 0 || sourceStores.length === 0) return 0
+  const [mean, cost] = [meanScore(targetStores, loads), loads.meanCost(sourceStores)]
+  const highest = sourceStores.reduce((best, store) => (loads.score(store) > loads.score(best) ? store : best))
+  const lowest = targetStores.reduce((best, store) => (loads.score(store) < loads.score(best) ? store : best))
+  const tolerance = isBalancing ? 0 : mean * (view.config.tolerantSizeRatio || automaticTolerance)
   const difference = loads.score(highest) - loads.score(lowest)
-  if (difference < tolerance || !loads.evens(highest, lowest, cost)) return 0
+  if (difference < tolerance || !loads.improvesBalance(highest, lowest, cost)) return 0
   const wholeMoves = (store: StoreView, sign: 1 | -1) =>
     Math.max(0, Math.floor((sign * (loads.of(store) - mean * weightOf(store))) / cost))
   const [surplus, deficit] = [
-    givers.reduce((sum, store) => sum + wholeMoves(store, 1), 0),
-    takers.reduce((sum, store) => sum + wholeMoves(store, -1), 0),
+    sourceStores.reduce((sum, store) => sum + wholeMoves(store, 1), 0),
+    targetStores.reduce((sum, store) => sum + wholeMoves(store, -1), 0),
   ]
   return Math.max(1, surplus, deficit)
 }
@@ -61,17 +61,25 @@ export function planLeaderMoves(
   random: Random,
   { maxCount, ranges }: { readonly maxCount: number; readonly ranges: readonly KeyRange[] },
 ): LeaderMove[] {
-  const takers = view.stores.filter(mayLead)
-  const givers = view.stores.filter(mayGive)
+  const targetStores = view.stores.filter(canBeLeaderTarget)
+  const sourceStores = view.stores.filter(canBeLeaderSource)
   const loads = new LeaderLoads(view)
-  const mean = meanScore(takers, loads)
+  const mean = meanScore(targetStores, loads)
   const isAbove = (store: StoreView) => loads.score(store) > mean
   const isBelow = (store: StoreView) => loads.score(store) < mean
-  const direct = search(view, random, { sources: givers, targets: takers, loads, maxCount, ranges, isAbove, isBelow })
+  const direct = search(view, random, {
+    sources: sourceStores,
+    targets: targetStores,
+    loads,
+    maxCount,
+    ranges,
+    isAbove,
+    isBelow,
+  })
   if (direct.length > 0) return direct
   const everyStore = () => true
   return search(view, random, {
-    ...{ sources: givers, targets: takers, loads, maxCount: Math.min(maxCount, 1) },
+    ...{ sources: sourceStores, targets: targetStores, loads, maxCount: Math.min(maxCount, 1) },
     ...{ ranges, isAbove: everyStore, isBelow: everyStore },
   })
 }
@@ -99,25 +107,25 @@ function search(view: ClusterView, random: Random, of: Search): LeaderMove[] {
   const byScore = [...(isFromSources ? sources : targets).values()].sort((left, right) =>
     isFromSources ? loads.score(right) - loads.score(left) : loads.score(left) - loads.score(right),
   )
-  const looksEach = Math.ceil(maxLooks / Math.max(1, byScore.length))
-  const countEach = Math.ceil(maxCount / Math.max(1, byScore.length))
+  const samplesPerStore = Math.ceil(maxRegionsSampled / Math.max(1, byScore.length))
+  const movesPerStore = Math.ceil(maxCount / Math.max(1, byScore.length))
   for (const store of byScore) {
     const list = isFromSources ? view.regions.leadersOn(store.id) : view.regions.followersOn(store.id)
     const countBefore = moves.length
-    for (const state of drawRegions(list, view, random, looksEach)) {
-      if (moves.length === maxCount || moves.length - countBefore === countEach) break
+    for (const state of sampleRegions(list, view, random, samplesPerStore)) {
+      if (moves.length === maxCount || moves.length - countBefore === movesPerStore) break
       if (!(isFromSources ? of.isAbove(store) : of.isBelow(store))) break
       const source = sources.get(state.leader?.storeId ?? 0)
       if (source === undefined || !of.isAbove(source) || planned.has(state.region.id)) continue
       const cost = loads.costOf(state)
       const target = state.region.peers
         .map(({ storeId }) => targets.get(storeId))
-        .filter((each) => each !== undefined && of.isBelow(each) && loads.evens(source, each, cost))
+        .filter((each) => each !== undefined && of.isBelow(each) && loads.improvesBalance(source, each, cost))
         .reduce(
           (best, each) => (best !== undefined && loads.score(best) <= loads.score(each!) ? best : each),
           undefined,
         )
-      if (target === undefined || !mayTakeLead(state, target.id, view) || !canMove(state, view, ranges)) continue
+      if (target === undefined || !canBecomeLeader(state, target.id, view) || !canMove(state, view, ranges)) continue
       planned.add(state.region.id)
       loads.move(source.id, target.id, cost)
       moves.push({ regionId: state.region.id, source: source.id, target: target.id })
@@ -140,8 +148,8 @@ export function planOf(
   const state = view.regions.byId(regionId)
   const [from, to] = [view.store(source), view.store(target)]
   if (state?.leader?.storeId !== source || from === undefined || to === undefined) return undefined
-  if (!loads.evens(from, to, loads.costOf(state)) || !mayTakeLead(state, target, view)) return undefined
-  if (!mayGive(from) || !mayLead(to) || !canMove(state, view, ranges)) return undefined
+  if (!loads.improvesBalance(from, to, loads.costOf(state)) || !canBecomeLeader(state, target, view)) return undefined
+  if (!canBeLeaderSource(from) || !canBeLeaderTarget(to) || !canMove(state, view, ranges)) return undefined
   return transferPlan(state, target, 'balance-leader')
 }
 
@@ -150,14 +158,14 @@ export function canMove(state: RegionState, view: ClusterView, ranges: readonly 
   return (
     !view.hasOperator(state.region.id) &&
     !view.flows.isHot(state.region.id, view.config.hotRegionCacheHitsThreshold) &&
-    view.isHeard(state) &&
-    isSettled(state, view) &&
+    view.hasLeaderStream(state) &&
+    isHealthyAndReplicated(state, view) &&
     isWithin(state.region, ranges)
   )
 }
 
 /** True if leaders may be transferred away from the store. This includes offline stores. */
-export function mayGive({ state, isLeaderTransferPaused }: StoreView): boolean {
+export function canBeLeaderSource({ state, isLeaderTransferPaused }: StoreView): boolean {
   return (state === 'Up' || state === 'Offline') && !isLeaderTransferPaused
 }
 

@@ -1,23 +1,23 @@
 import type { Clock, Instant, RegionId, StoreId } from '@stratakv/core'
 import type { RegionState } from '../region-state.ts'
-import type { RegionDirectory } from '../reported-regions.ts'
+import type { RegionLookup } from '../regions-info.ts'
 import type { StoreRecord, StoreStateName } from '../stores.ts'
 import type { ClusterView, StoreInfluence, StoreView } from './cluster-view.ts'
-import type { FlowDirectory } from './flow/region-flows.ts'
-import type { OperatorBook } from './operator-book.ts'
+import type { FlowStats } from './flow/region-flows.ts'
+import type { HeartbeatStreams } from './heartbeat-streams.ts'
+import type { OperatorController } from './operator-controller.ts'
 import type { OperatorKind } from './operator-plan.ts'
-import type { OrderStreams } from './order-streams.ts'
 import { labelValue } from './placement/placement-rule.ts'
-import type { PlacementRules } from './placement/placement-rules.ts'
 import type { RegionLabels } from './placement/region-label.ts'
+import type { RuleManager } from './placement/rule-manager.ts'
 import type { RuleIndex } from './placement/rule-set.ts'
 import type { PlacementConfig } from './placement-config.ts'
 import type { PlacementSettings } from './placement-settings.ts'
-import type { StoreFlow, StoreLimits } from './store-limit.ts'
-import type { StoreSteadiness } from './store-steadiness.ts'
+import type { StoreLimits, StoreLimitType } from './store-limit.ts'
+import type { StoreStability } from './store-stability.ts'
 
 /** The store lookups that {@link LiveView} needs. */
-export interface StoreDirectory {
+export interface StoreLookup {
   /** In order of their ids, without tombstones. */
   all(): readonly StoreRecord[]
   get(id: StoreId): StoreRecord | undefined
@@ -26,15 +26,15 @@ export interface StoreDirectory {
 
 export interface LiveViewDeps {
   readonly clock: Clock
-  readonly stores: StoreDirectory
-  readonly regions: RegionDirectory
-  readonly rules: PlacementRules
+  readonly stores: StoreLookup
+  readonly regions: RegionLookup
+  readonly rules: RuleManager
   readonly labels: RegionLabels
-  readonly book: OperatorBook
+  readonly operators: OperatorController
   readonly limits: StoreLimits
-  readonly streams: OrderStreams
-  readonly flows: FlowDirectory
-  readonly steadiness: StoreSteadiness
+  readonly streams: HeartbeatStreams
+  readonly flows: FlowStats
+  readonly stability: StoreStability
   /**
    * True when one scheduler has exclusive control of the store's leaders. {@link LiveView.refresh} is called when that
    * changes.
@@ -65,11 +65,11 @@ export class LiveView implements ClusterView {
     return this.#settings.current
   }
 
-  get flows(): FlowDirectory {
+  get flows(): FlowStats {
     return this.#deps.flows
   }
 
-  get regions(): RegionDirectory {
+  get regions(): RegionLookup {
     return this.#deps.regions
   }
 
@@ -100,22 +100,22 @@ export class LiveView implements ClusterView {
   }
 
   influence(id: StoreId): StoreInfluence {
-    return this.#deps.book.influences.of(id)
+    return this.#deps.operators.influences.of(id)
   }
 
   hasOperator(id: RegionId): boolean {
-    return this.#deps.book.running(id) !== undefined || this.#reserved.has(id)
+    return this.#deps.operators.running(id) !== undefined || this.#reserved.has(id)
   }
 
-  isHeard({ leader }: RegionState): boolean {
-    return leader !== undefined && this.#deps.streams.listens(leader.storeId)
+  hasLeaderStream({ leader }: RegionState): boolean {
+    return leader !== undefined && this.#deps.streams.hasStream(leader.storeId)
   }
 
-  hasRoom(id: StoreId, flow: StoreFlow, sizeMiB: number): boolean {
-    return this.#deps.limits.hasRoom(id, flow, sizeMiB, this.#deps.clock.now())
+  isWithinStoreLimit(id: StoreId, flow: StoreLimitType, sizeMiB: number): boolean {
+    return this.#deps.limits.isAvailable(id, flow, sizeMiB, this.#deps.clock.now())
   }
 
-  isFreshlySplit(id: RegionId): boolean {
+  isRecentlySplit(id: RegionId): boolean {
     const at = this.#splitAt.get(id)
     if (at === undefined) return false
     if (this.#deps.clock.now() - at < this.config.splitMergeIntervalMs) return true
@@ -123,7 +123,7 @@ export class LiveView implements ClusterView {
     return false
   }
 
-  noteSplit(ids: readonly RegionId[]): void {
+  recordSplit(ids: readonly RegionId[]): void {
     for (const id of ids) {
       this.#splitAt.delete(id)
       this.#splitAt.set(id, this.#deps.clock.now())
@@ -138,7 +138,7 @@ export class LiveView implements ClusterView {
 
   /** Number of operators that run or are about to start. */
   countOf(kind: OperatorKind): number {
-    let count = this.#deps.book.countOf(kind)
+    let count = this.#deps.operators.countOf(kind)
     for (const reserved of this.#reserved.values()) if (reserved === kind) count++
     return count
   }
@@ -156,14 +156,14 @@ export class LiveView implements ClusterView {
     const state = this.#deps.stores.stateName(record)
     // The store has closed its heartbeat stream, but has not yet reached the disconnect timeout. Treat it as
     // disconnected until its next heartbeat.
-    const isGone = state === 'Up' && this.#deps.streams.fellSilentAfter(meta.id, lastHeartbeatMs)
+    const isDisconnected = state === 'Up' && this.#deps.streams.wasClosedAfter(meta.id, lastHeartbeatMs)
     const isLeaderRejected = this.config.rejectLeaderLabels.some(
       ({ key, value }) => labelValue(meta.labels, key) === value,
     )
     const view: StoreView = {
       id: meta.id,
       labels: meta.labels,
-      state: isGone ? 'Disconnected' : state,
+      state: isDisconnected ? 'Disconnected' : state,
       hasReported: report !== undefined,
       isBusy: report?.isBusy ?? false,
       capacityBytes: report?.capacityBytes ?? 0,
@@ -174,7 +174,7 @@ export class LiveView implements ClusterView {
         report?.applyingSnapshotCount ?? 0,
       ),
       weights,
-      isSteady: this.#deps.steadiness.isSteady(meta.id, this.#deps.clock.now()),
+      isStable: this.#deps.stability.isStable(meta.id, this.#deps.clock.now()),
       isLeaderRejected,
       isLeaderTransferPaused: this.#deps.isLeaderTransferPaused(meta.id) || isLeaderRejected,
       reportedAtMs: lastHeartbeatMs,

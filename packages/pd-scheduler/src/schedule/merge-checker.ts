@@ -3,8 +3,8 @@ import type { RegionState } from '../region-state.ts'
 import type { ClusterView } from './cluster-view.ts'
 import type { OperatorPlan } from './operator-plan.ts'
 import { isMergeDenied } from './placement/region-label.ts'
-import { isSettled, placesOf } from './region-health.ts'
-import { leaderCandidates } from './store-choice.ts'
+import { isHealthyAndReplicated, placementOf } from './region-health.ts'
+import { leaderCandidates } from './store-filters.ts'
 
 /** Largest region into which another one is merged, in MiB. A larger one would have to be split again. */
 const maxTargetSizeMiB = 500
@@ -21,13 +21,13 @@ export function checkMerge(state: RegionState, view: ClusterView): MergePlan | u
   if (state.approximateSizeMiB === 0 || state.approximateSizeMiB > config.maxMergeRegionSizeMiB) return undefined
   if (state.approximateKeyCount > config.maxMergeRegionKeys) return undefined
   if (!mayMerge(state, view)) return undefined
-  const next = neighbour(state, view, 'next')
-  const previous = config.enableOneWayMerge ? undefined : neighbour(state, view, 'previous')
+  const next = findNeighbor(state, view, 'next')
+  const previous = config.enableOneWayMerge ? undefined : findNeighbor(state, view, 'previous')
   const fits = (target: RegionState | undefined) =>
     target !== undefined &&
     target.approximateSizeMiB <= maxTargetSizeMiB &&
     mayMerge(target, view) &&
-    !hasBorder(state, target, view)
+    !hasBoundary(state, target, view)
       ? target
       : undefined
   const target = smaller(fits(next), fits(previous))
@@ -36,9 +36,9 @@ export function checkMerge(state: RegionState, view: ClusterView): MergePlan | u
 
 /** Moves the source's peers to the stores that have the target's, then merges. */
 export function mergePlan(source: RegionState, target: RegionState, view: ClusterView): MergePlan {
-  const places = placesOf(target)
-  const leaders = leaderCandidates(view, places.voters, target.region)
-  const common = { kind: 'merge', reason: 'merge-region', ...places, leaders } as const
+  const placement = placementOf(target)
+  const leaders = leaderCandidates(view, placement.voters, target.region)
+  const common = { kind: 'merge', reason: 'merge-region', ...placement, leaders } as const
   return {
     source: { ...common, state: source, last: { type: 'merge-into', target: target.region } },
     target: {
@@ -51,18 +51,18 @@ export function mergePlan(source: RegionState, target: RegionState, view: Cluste
 
 function mayMerge(state: RegionState, view: ClusterView): boolean {
   const { region } = state
-  const isFree = view.isHeard(state) && !view.hasOperator(region.id) && !view.isFreshlySplit(region.id)
-  return isFree && isSettled(state, view) && !isMergeDenied(region, view.labels)
+  const isFree = view.hasLeaderStream(state) && !view.hasOperator(region.id) && !view.isRecentlySplit(region.id)
+  return isFree && isHealthyAndReplicated(state, view) && !isMergeDenied(region, view.labels)
 }
 
 /** True if a rule or label boundary separates two adjacent regions. If merged, they would have to be split again. */
-function hasBorder({ region: left }: RegionState, { region: right }: RegionState, view: ClusterView): boolean {
+function hasBoundary({ region: left }: RegionState, { region: right }: RegionState, view: ClusterView): boolean {
   const isFirst = left.endKey.length > 0 && compareBytes(left.endKey, right.startKey) === 0
   const both = { startKey: (isFirst ? left : right).startKey, endKey: (isFirst ? right : left).endKey }
-  return view.rules.borders(both).length > 0 || view.labels.borders(both).length > 0
+  return view.rules.boundaries(both).length > 0 || view.labels.boundaries(both).length > 0
 }
 
-function neighbour(
+function findNeighbor(
   { region }: RegionState,
   { regions }: ClusterView,
   side: 'next' | 'previous',

@@ -11,10 +11,10 @@ export interface OperatorMove {
 
 /** The moves that a plan makes. Adding or removing a replica alone is not a move. */
 export function operatorMoves({ state, voters, learners = [], leader }: OperatorPlan): OperatorMove[] {
-  const held = storeIds(state.region.peers)
-  const wanted = [...voters, ...learners]
-  const gained = wanted.filter((id) => !held.includes(id))
-  const lost = held.filter((id) => !wanted.includes(id))
+  const currentStores = storeIds(state.region.peers)
+  const targetStores = [...voters, ...learners]
+  const gained = targetStores.filter((id) => !currentStores.includes(id))
+  const lost = currentStores.filter((id) => !targetStores.includes(id))
   const moves = lost
     .slice(0, gained.length)
     .map((from, index): OperatorMove => ({ kind: 'region', from, to: gained[index]! }))
@@ -29,9 +29,12 @@ export function operatorBrief({ state, voters, learners = [], leader, last }: Op
   if (last?.type === 'merge-into') return `merge: region ${region.id} to ${last.target.id}`
   if (last?.type === 'merge-from') return `merge: region ${last.source.id} to ${region.id}`
   if (last?.type === 'split-region') return `split: region ${region.id} use policy ${last.policy}`
-  const held = storeIds(region.peers)
-  const wanted = [...voters, ...learners]
-  const [gained, lost] = [wanted.filter((id) => !held.includes(id)), held.filter((id) => !wanted.includes(id))]
+  const currentStores = storeIds(region.peers)
+  const targetStores = [...voters, ...learners]
+  const [gained, lost] = [
+    targetStores.filter((id) => !currentStores.includes(id)),
+    currentStores.filter((id) => !targetStores.includes(id)),
+  ]
   if (gained.length > 0 && lost.length > 0) return `mv peer: store ${list(lost)} to ${list(gained)}`
   if (gained.length > 0) return `add peer: store ${list(gained)}`
   if (lost.length > 0) return `rm peer: store ${list(lost)}`

@@ -30,7 +30,7 @@ export interface OperatorPlan {
 }
 
 /** Stores where the plan needs a new peer. Each new peer needs an id. */
-export function storesToFill({ state, voters, learners = [] }: OperatorPlan): StoreId[] {
+export function storesNeedingPeers({ state, voters, learners = [] }: OperatorPlan): StoreId[] {
   return [...voters, ...learners].filter((storeId) => peerOn(state.region, storeId) === undefined)
 }
 
@@ -70,7 +70,7 @@ export function buildSteps(plan: OperatorPlan, newIds: readonly PeerId[], joint:
   const leavingVoters = leaving.filter(isVoter).map(stepPeer)
   for (const peer of leaving) if (!isVoter(peer)) steps.push({ type: 'remove-peer', peer: stepPeer(peer) })
 
-  const fill = storesToFill(plan)
+  const fill = storesNeedingPeers(plan)
   assert(fill.length === newIds.length, 'every new peer has its id')
   const added = fill.map((storeId, index): StepPeer => ({ id: newIds[index]!, storeId }))
   for (const peer of added) steps.push({ type: 'add-learner', peer })

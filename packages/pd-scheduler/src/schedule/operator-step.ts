@@ -5,7 +5,7 @@ import {
   type PeerId,
   type Region,
   type RegionId,
-  type RegionOrder,
+  type RegionOperatorStep,
   type StoreId,
 } from '@stratakv/core'
 import type { RegionState } from '../region-state.ts'
@@ -52,7 +52,7 @@ export function isVoter(peer: Peer): boolean {
   return peer.role === 'voter' || peer.role === 'incoming-voter'
 }
 
-export function isPending(state: RegionState, storeId: StoreId): boolean {
+function isPending(state: RegionState, storeId: StoreId): boolean {
   return state.pendingPeers.some((peer) => peer.storeId === storeId)
 }
 
@@ -61,7 +61,7 @@ function roleOf(region: Region, peer: StepPeer): Peer['role'] | undefined {
   return found?.id === peer.id ? found.role : undefined
 }
 
-export function stepIsDone(step: OperatorStep, state: RegionState): boolean {
+export function isStepFinished(step: OperatorStep, state: RegionState): boolean {
   const { region, leader } = state
   switch (step.type) {
     case 'add-peer':
@@ -92,16 +92,16 @@ export function stepIsDone(step: OperatorStep, state: RegionState): boolean {
 }
 
 /** Returns why the step cannot run in the region's current state, or `undefined` if it can. */
-export function stepProblem(step: OperatorStep, state: RegionState): string | undefined {
+export function checkStep(step: OperatorStep, state: RegionState): string | undefined {
   const { region, leader } = state
   const missing = (peers: readonly StepPeer[]) => peers.find((peer) => roleOf(region, peer) === undefined)
   switch (step.type) {
     case 'add-peer':
     case 'add-learner': {
-      const present = peerOn(region, step.peer.storeId)
-      return present === undefined || present.id === step.peer.id
+      const current = peerOn(region, step.peer.storeId)
+      return current === undefined || current.id === step.peer.id
         ? undefined
-        : `store ${step.peer.storeId} already has peer ${present.id}`
+        : `store ${step.peer.storeId} already has peer ${current.id}`
     }
     case 'promote-learner':
       return missing([step.peer]) && `peer ${step.peer.id} no longer exists`
@@ -146,7 +146,7 @@ export function stepConfVerDelta(step: OperatorStep): number {
 }
 
 /** The command that is sent for a step; `undefined` if there is none, as for the target of a merge. */
-export function stepOrder(step: OperatorStep, { region }: RegionState): RegionOrder | undefined {
+export function stepCommand(step: OperatorStep, { region }: RegionState): RegionOperatorStep | undefined {
   switch (step.type) {
     case 'add-peer':
     case 'promote-learner':

@@ -3,12 +3,12 @@ import type { RegionState } from '../region-state.ts'
 import { type OperatorMove, operatorBrief, operatorMoves } from './operator-brief.ts'
 import type { OperatorKind, OperatorPlan } from './operator-plan.ts'
 import {
+  checkStep,
   formatStep,
+  isStepFinished,
   type OperatorStep,
+  stepCommand,
   stepConfVerDelta,
-  stepIsDone,
-  stepOrder,
-  stepProblem,
   stepTimeoutMs,
 } from './operator-step.ts'
 
@@ -24,7 +24,7 @@ export interface OperatorRecord {
   readonly kind: OperatorKind
   readonly status: OperatorStatus
   /** Empty while the operator is running and after it has succeeded. */
-  readonly why: string
+  readonly failureReason: string
   readonly epoch: RegionEpoch
   readonly sizeMiB: number
   /** The steps, formatted as in PD. */
@@ -57,7 +57,7 @@ export class Operator {
   #stepAt: Instant
   #sentAt: Instant | undefined
   #status: OperatorStatus = 'running'
-  #why = ''
+  #failureReason = ''
   #finishedAt: Instant | undefined
 
   constructor(plan: OperatorPlan, steps: readonly OperatorStep[], now: Instant, unixMs: number) {
@@ -78,8 +78,8 @@ export class Operator {
     return this.#status
   }
 
-  get why(): string {
-    return this.#why
+  get failureReason(): string {
+    return this.#failureReason
   }
 
   get finishedAt(): Instant | undefined {
@@ -87,7 +87,7 @@ export class Operator {
   }
 
   /** Total duration; 0 while the operator is running. */
-  get tookMs(): number {
+  get durationMs(): number {
     return (this.#finishedAt ?? this.startedAt) - this.startedAt
   }
 
@@ -111,36 +111,39 @@ export class Operator {
    */
   advance(state: RegionState, now: Instant): number[] {
     this.#state = state
-    const tookMs: number[] = []
-    for (let step = this.step; step !== undefined && stepIsDone(step, state); step = this.step) {
-      tookMs.push(now - this.#stepAt)
+    const durationMs: number[] = []
+    for (let step = this.step; step !== undefined && isStepFinished(step, state); step = this.step) {
+      durationMs.push(now - this.#stepAt)
       this.#stepIndex++
       this.#stepAt = now
       this.#sentAt = undefined
     }
     if (this.step === undefined) this.finish('success', '', now)
-    return tookMs
+    return durationMs
   }
 
   /** Returns why the operator must be canceled given the last heartbeat, or `undefined` if it can continue. */
-  problem(): string | undefined {
+  checkStale(): string | undefined {
     const { step } = this
     if (step === undefined) return undefined
     const origin = this.plan.state.region.epoch
-    const explained = this.steps.slice(0, this.#stepIndex + 1).reduce((sum, each) => sum + stepConfVerDelta(each), 0)
-    if (this.#state.region.epoch.confVer - origin.confVer > explained) return 'conf_ver changed unexpectedly'
+    const expectedDelta = this.steps
+      .slice(0, this.#stepIndex + 1)
+      .reduce((sum, each) => sum + stepConfVerDelta(each), 0)
+    if (this.#state.region.epoch.confVer - origin.confVer > expectedDelta) return 'conf_ver changed unexpectedly'
     const isMerge = this.plan.last?.type === 'merge-into' || this.plan.last?.type === 'merge-from'
     // Preparing the merge raises the source's version by one.
     const mayRise = step.type === 'merge-into' ? 1 : 0
-    if (isMerge && this.#state.region.epoch.version > origin.version + mayRise) return 'the region version changed unexpectedly'
-    return stepProblem(step, this.#state)
+    if (isMerge && this.#state.region.epoch.version > origin.version + mayRise)
+      return 'the region version changed unexpectedly'
+    return checkStep(step, this.#state)
   }
 
-  isOverdue(now: Instant): boolean {
+  isTimedOut(now: Instant): boolean {
     return this.step !== undefined && now - this.#stepAt >= stepTimeoutMs(this.step, this.sizeMiB)
   }
 
-  isDueAgain(now: Instant): boolean {
+  needsResend(now: Instant): boolean {
     const { step } = this
     if (step === undefined) return false
     const waitMs = step.type === 'add-learner' || step.type === 'add-peer' ? slowResendMs : quickResendMs
@@ -148,34 +151,37 @@ export class Operator {
   }
 
   /** The command to send to the leader now, if there is one. */
-  order(now: Instant): RegionOperator | undefined {
+  nextCommand(now: Instant): RegionOperator | undefined {
     const { step } = this
     const { region, leader } = this.#state
     // The merge step waits until the target region has finished all its other steps.
     if (step === undefined || leader === undefined || (step.type === 'merge-into' && !this.#partnerIsReady()))
       return undefined
-    const order = stepOrder(step, this.#state)
-    if (order === undefined) return undefined
+    const command = stepCommand(step, this.#state)
+    if (command === undefined) return undefined
     this.#sentAt = now
-    return { regionId: region.id, epoch: region.epoch, targetPeer: leader, order }
+    return { regionId: region.id, epoch: region.epoch, targetPeer: leader, step: command }
   }
 
-  finish(status: Exclude<OperatorStatus, 'running'>, why: string, now: Instant): void {
+  finish(status: Exclude<OperatorStatus, 'running'>, failureReason: string, now: Instant): void {
     this.#status = status
-    this.#why = why
+    this.#failureReason = failureReason
     this.#finishedAt = now
   }
 
   /** Stores that will still gain a peer, and stores that will still lose one. */
   moves(): { readonly gained: readonly StoreId[]; readonly lost: readonly StoreId[] } {
     const { voters, learners = [] } = this.plan
-    const wanted = [...voters, ...learners]
-    const held = this.#state.region.peers.map(({ storeId }) => storeId)
-    return { gained: wanted.filter((id) => !held.includes(id)), lost: held.filter((id) => !wanted.includes(id)) }
+    const targetStores = [...voters, ...learners]
+    const currentStores = this.#state.region.peers.map(({ storeId }) => storeId)
+    return {
+      gained: targetStores.filter((id) => !currentStores.includes(id)),
+      lost: currentStores.filter((id) => !targetStores.includes(id)),
+    }
   }
 
   /** Store of the leader when all steps are done. */
-  leaderInTheEnd(): StoreId | undefined {
+  finalLeaderStore(): StoreId | undefined {
     let leader = this.#state.leader?.storeId
     for (const step of this.steps.slice(this.#stepIndex)) if (step.type === 'transfer-leader') leader = step.to
     return leader
@@ -189,7 +195,7 @@ export class Operator {
       moves: operatorMoves(this.plan),
       kind: this.plan.kind,
       status: this.#status,
-      why: this.#why,
+      failureReason: this.#failureReason,
       epoch: this.plan.state.region.epoch,
       sizeMiB: this.sizeMiB,
       steps: this.steps.map((step) => formatStep(step, this.regionId)),

@@ -3,15 +3,15 @@ import type { RegionState } from '../region-state.ts'
 import type { ClusterView } from './cluster-view.ts'
 
 /** Returns why a peer must be replaced, or `undefined` if it may stay. */
-export function peerTrouble({ downPeers }: RegionState, peer: Peer, view: ClusterView): 'down' | 'offline' | undefined {
+export function peerFailure({ downPeers }: RegionState, peer: Peer, view: ClusterView): 'down' | 'offline' | undefined {
   const store = view.store(peer.storeId)
   if (store === undefined || store.state === 'Offline' || store.state === 'Tombstone') return 'offline'
-  const isSilent = downPeers.some((down) => down.peer.id === peer.id)
-  return isSilent && store.state === 'Down' ? 'down' : undefined
+  const isReportedDown = downPeers.some((down) => down.peer.id === peer.id)
+  return isReportedDown && store.state === 'Down' ? 'down' : undefined
 }
 
 /** True if the peer is neither down nor pending and its store is up or offline, so that it counts toward a quorum. */
-export function isHealthy({ downPeers, pendingPeers }: RegionState, peer: Peer, view: ClusterView): boolean {
+export function isPeerHealthy({ downPeers, pendingPeers }: RegionState, peer: Peer, view: ClusterView): boolean {
   if (downPeers.some((down) => down.peer.id === peer.id)) return false
   if (pendingPeers.some((pending) => pending.id === peer.id)) return false
   const state = view.store(peer.storeId)?.state

@@ -5,12 +5,12 @@ import {
   count,
   duration,
   flag,
-  idle,
+  fraction,
+  ignored,
   labels,
   names,
   type PlacementOption,
   ratio,
-  share,
   text,
   url,
 } from './placement-option.ts'
@@ -45,7 +45,7 @@ export const placementOptions = {
     true,
     'Places replicas according to the placement rules. If disabled, only max-replicas, location-labels and isolation-level apply.',
   ),
-  enablePlacementRulesCache: idle(
+  enablePlacementRulesCache: ignored(
     flag('replication.enable-placement-rules-cache', false, 'There is no placement rule cache.'),
   ),
 
@@ -127,7 +127,7 @@ export const placementOptions = {
     false,
     'Merges regions only into the next region, never into the previous one.',
   ),
-  enableCrossTableMerge: idle(
+  enableCrossTableMerge: ignored(
     flag('schedule.enable-cross-table-merge', true, 'Regions of different TiDB tables can always be merged.'),
   ),
   maxStoreDownTimeMs: duration(
@@ -136,18 +136,18 @@ export const placementOptions = {
     '1s',
     'When a store has sent no heartbeat for this long, its replicas are recreated on other stores.',
   ),
-  maxStorePreparingTimeMs: idle(
+  maxStorePreparingTimeMs: ignored(
     duration('schedule.max-store-preparing-time', '48h', '0s', 'A new store starts serving immediately.'),
   ),
-  patrolRegionIntervalMs: idle(
+  patrolRegionIntervalMs: ignored(
     duration('schedule.patrol-region-interval', '10ms', '10ms', 'Regions are checked on each heartbeat.'),
   ),
-  lowSpaceRatio: share(
+  lowSpaceRatio: fraction(
     'schedule.low-space-ratio',
     0.8,
     'A store gets no new replica when more than this fraction of its disk is in use.',
   ),
-  highSpaceRatio: share(
+  highSpaceRatio: fraction(
     'schedule.high-space-ratio',
     0.7,
     'Only for formula v1: while disk usage is below this fraction, the score depends only on region size. Must be below low-space-ratio.',
@@ -189,8 +189,8 @@ export const placementOptions = {
     true,
     'Moves replicas to other stores if that improves their isolation according to location-labels.',
   ),
-  enableDebugMetrics: idle(flag('schedule.enable-debug-metrics', false, 'There are no debug metrics.')),
-  storeLimitMode: idle(
+  enableDebugMetrics: ignored(flag('schedule.enable-debug-metrics', false, 'There are no debug metrics.')),
+  storeLimitMode: ignored(
     choice(
       'schedule.store-limit-mode',
       'manual',
@@ -198,10 +198,10 @@ export const placementOptions = {
       'Store limits change only when they are set explicitly.',
     ),
   ),
-  hotRegionsWriteIntervalMs: idle(
+  hotRegionsWriteIntervalMs: ignored(
     duration('schedule.hot-regions-write-interval', '10m', '0s', 'No history of hot regions is kept.'),
   ),
-  hotRegionsReservedDays: idle(count('schedule.hot-regions-reserved-days', 7, 'No history of hot regions is kept.')),
+  hotRegionsReservedDays: ignored(count('schedule.hot-regions-reserved-days', 7, 'No history of hot regions is kept.')),
 
   addPeerPerMinute: ratio(
     'schedule.store-limit.add-peer',
@@ -237,11 +237,11 @@ export const placementOptions = {
     '0s',
     'Maximum amount by which a reset-ts request may advance the TSO. Backup restore tools send such requests; pd-ctl does not.',
   ),
-  useRegionStorage: idle(flag('pd-server.use-region-storage', true, 'Regions are saved with all other metadata.')),
-  flowRoundByDigit: idle(
+  useRegionStorage: ignored(flag('pd-server.use-region-storage', true, 'Regions are saved with all other metadata.')),
+  flowRoundByDigit: ignored(
     count('pd-server.flow-round-by-digit', 3, 'Region traffic is shown as reported, without rounding.', { max: 127 }),
   ),
-  minResolvedTsPersistenceIntervalMs: idle(
+  minResolvedTsPersistenceIntervalMs: ignored(
     duration(
       'pd-server.min-resolved-ts-persistence-interval',
       '0s',
@@ -275,9 +275,9 @@ export class InvalidPlacementConfigError extends StrataError {
   /** PD's name of the option, with its section. */
   readonly option: string
   readonly value: unknown
-  constructor(option: string, value: unknown, takes: string) {
+  constructor(option: string, value: unknown, expected: string) {
     super(
-      `${option} must be ${takes}, got ${JSON.stringify(value, (_key, each) => (typeof each === 'bigint' ? `${each}n` : each))}`,
+      `${option} must be ${expected}, got ${JSON.stringify(value, (_key, each) => (typeof each === 'bigint' ? `${each}n` : each))}`,
     )
     this.option = option
     this.value = value
@@ -289,7 +289,7 @@ export function placementConfig(given: Partial<PlacementConfig> = {}): Placement
   const config = { ...defaultPlacementConfig, ...given }
   for (const name of placementOptionNames) {
     const option = placementOptions[name] as PlacementOption<unknown>
-    if (!option.allows(config[name])) throw new InvalidPlacementConfigError(option.key, config[name], option.takes)
+    if (!option.allows(config[name])) throw new InvalidPlacementConfigError(option.key, config[name], option.expected)
   }
   return config
 }
@@ -298,11 +298,11 @@ export function placementConfig(given: Partial<PlacementConfig> = {}): Placement
 export function checkRelatedOptions(config: PlacementConfig): void {
   const { lowSpaceRatio, highSpaceRatio, isolationLevel, locationLabels } = config
   if (lowSpaceRatio <= highSpaceRatio) {
-    const takes = `greater than high-space-ratio, which is ${highSpaceRatio}`
-    throw new InvalidPlacementConfigError(placementOptions.lowSpaceRatio.key, lowSpaceRatio, takes)
+    const expected = `greater than high-space-ratio, which is ${highSpaceRatio}`
+    throw new InvalidPlacementConfigError(placementOptions.lowSpaceRatio.key, lowSpaceRatio, expected)
   }
   if (isolationLevel !== '' && !locationLabels.includes(isolationLevel)) {
-    const takes = `"" or one of location-labels, which are "${locationLabels.join(',')}"`
-    throw new InvalidPlacementConfigError(placementOptions.isolationLevel.key, isolationLevel, takes)
+    const expected = `"" or one of location-labels, which are "${locationLabels.join(',')}"`
+    throw new InvalidPlacementConfigError(placementOptions.isolationLevel.key, isolationLevel, expected)
   }
 }

@@ -1,5 +1,5 @@
 import type { StoreLabel } from '@stratakv/core'
-import { goDuration, parseGoDuration } from '../go-duration.ts'
+import { formatGoDuration, parseGoDuration } from '../go-duration.ts'
 import { isLabelKey, isLabelValue } from '../stores.ts'
 
 /** One PD option: its name, default and description, and how its values are validated and formatted. */
@@ -12,9 +12,9 @@ export interface PlacementOption<T, Key extends string = string> {
   /** The value type. Durations are in milliseconds. */
   readonly type: 'number' | 'flag' | 'duration' | 'names' | 'labels' | 'text'
   /** Describes the allowed values, for error messages. */
-  readonly takes: string
+  readonly expected: string
   /** True if the option has no effect, and is only stored and returned for compatibility with tools. */
-  readonly isIdle: boolean
+  readonly isIgnored: boolean
   /** Parses a value from the configuration file or PD's JSON. Returns `undefined` if it is invalid. */
   read(value: unknown): T | undefined
   /** Validates an already parsed value. */
@@ -33,8 +33,8 @@ export function count<Key extends string>(
   { min = 0, max = maxCount }: { readonly min?: number; readonly max?: number } = {},
 ): PlacementOption<number, Key> {
   return {
-    ...{ key, default: defaultValue, doc, type: 'number', isIdle: false },
-    takes: `an integer from ${min} to ${max}`,
+    ...{ key, default: defaultValue, doc, type: 'number', isIgnored: false },
+    expected: `an integer from ${min} to ${max}`,
     ...checked((value: unknown) => Number.isInteger(value) && within(value, min, max)),
     show: (value) => value,
   }
@@ -42,26 +42,30 @@ export function count<Key extends string>(
 
 export function ratio<Key extends string>(key: Key, defaultValue: number, doc: string): PlacementOption<number, Key> {
   return {
-    ...{ key, default: defaultValue, doc, type: 'number', isIdle: false },
-    takes: 'a non-negative number',
+    ...{ key, default: defaultValue, doc, type: 'number', isIgnored: false },
+    expected: 'a non-negative number',
     ...checked((value: unknown) => within(value, 0, Number.MAX_VALUE)),
     show: (value) => value,
   }
 }
 
 /** A number from 0 to 1. */
-export function share<Key extends string>(key: Key, defaultValue: number, doc: string): PlacementOption<number, Key> {
+export function fraction<Key extends string>(
+  key: Key,
+  defaultValue: number,
+  doc: string,
+): PlacementOption<number, Key> {
   return {
     ...ratio(key, defaultValue, doc),
-    takes: 'a number from 0 to 1',
+    expected: 'a number from 0 to 1',
     ...checked((value: unknown) => within(value, 0, 1)),
   }
 }
 
 export function flag<Key extends string>(key: Key, defaultValue: boolean, doc: string): PlacementOption<boolean, Key> {
   return {
-    ...{ key, default: defaultValue, doc, type: 'flag', isIdle: false },
-    takes: 'true or false',
+    ...{ key, default: defaultValue, doc, type: 'flag', isIgnored: false },
+    expected: 'true or false',
     read: (value) => {
       if (value === true || value === 'true') return true
       return value === false || value === 'false' ? false : undefined
@@ -81,22 +85,22 @@ export function duration<Key extends string>(
   const minMs = parseGoDuration(min)!
   const allows = (ms: number | undefined) => within(ms, minMs, Number.MAX_SAFE_INTEGER)
   return {
-    ...{ key, default: parseGoDuration(defaultText)!, doc, type: 'duration', isIdle: false },
-    takes: `a duration such as "${defaultText}", at least ${min}`,
+    ...{ key, default: parseGoDuration(defaultText)!, doc, type: 'duration', isIgnored: false },
+    expected: `a duration such as "${defaultText}", at least ${min}`,
     read: (value) => {
       const ms = typeof value === 'string' ? parseGoDuration(value) : undefined
       return allows(ms) ? ms : undefined
     },
     allows,
-    show: goDuration,
+    show: formatGoDuration,
   }
 }
 
 export function names<Key extends string>(key: Key, doc: string): PlacementOption<readonly string[], Key> {
   const allows = (list: unknown): list is readonly string[] => Array.isArray(list) && list.every(isLabelKey)
   return {
-    ...{ key, default: [], doc, type: 'names', isIdle: false },
-    takes: 'a list of names such as ["zone", "host"]',
+    ...{ key, default: [], doc, type: 'names', isIgnored: false },
+    expected: 'a list of names such as ["zone", "host"]',
     read: (value) => {
       if (value === '') return []
       const list = typeof value === 'string' ? value.split(',') : value
@@ -109,8 +113,8 @@ export function names<Key extends string>(key: Key, doc: string): PlacementOptio
 
 export function labels<Key extends string>(key: Key, doc: string): PlacementOption<readonly StoreLabel[], Key> {
   return {
-    ...{ key, default: [], doc, type: 'labels', isIdle: false },
-    takes: 'a list of labels such as [{ key = "zone", value = "z1" }]',
+    ...{ key, default: [], doc, type: 'labels', isIgnored: false },
+    expected: 'a list of labels such as [{ key = "zone", value = "z1" }]',
     ...checked(
       (value: unknown) =>
         Array.isArray(value) && value.every((label) => isLabelKey(label?.key) && isLabelValue(label.value)),
@@ -126,8 +130,8 @@ export function choice<Key extends string, T extends string>(
   doc: string,
 ): PlacementOption<T, Key> {
   return {
-    ...{ key, default: defaultValue, doc, type: 'text', isIdle: false },
-    takes: choices.map((each) => JSON.stringify(each)).join(' or '),
+    ...{ key, default: defaultValue, doc, type: 'text', isIgnored: false },
+    expected: choices.map((each) => JSON.stringify(each)).join(' or '),
     ...checked((value: unknown) => choices.includes(value as T)),
     show: (value) => value,
   }
@@ -135,8 +139,8 @@ export function choice<Key extends string, T extends string>(
 
 export function text<Key extends string>(key: Key, defaultValue: string, doc: string): PlacementOption<string, Key> {
   return {
-    ...{ key, default: defaultValue, doc, type: 'text', isIdle: false },
-    takes: 'a string',
+    ...{ key, default: defaultValue, doc, type: 'text', isIgnored: false },
+    expected: 'a string',
     ...checked((value: unknown) => typeof value === 'string'),
     show: (value) => value,
   }
@@ -152,14 +156,14 @@ export function url<Key extends string>(
   const isUrl = (value: string) => /^https?:\/\//.test(value) && URL.canParse(value)
   return {
     ...text(key, defaultValue, doc),
-    takes: `${words.map((word) => JSON.stringify(word)).join(', ')} or a URL such as "http://127.0.0.1:2379"`,
+    expected: `${words.map((word) => JSON.stringify(word)).join(', ')} or a URL such as "http://127.0.0.1:2379"`,
     ...checked((value: unknown) => typeof value === 'string' && (words.includes(value) || isUrl(value))),
   }
 }
 
 /** Marks an option as accepted but without effect. */
-export function idle<T, Key extends string>(option: PlacementOption<T, Key>): PlacementOption<T, Key> {
-  return { ...option, isIdle: true }
+export function ignored<T, Key extends string>(option: PlacementOption<T, Key>): PlacementOption<T, Key> {
+  return { ...option, isIgnored: true }
 }
 
 /** For values that need no parsing. */

@@ -1,5 +1,5 @@
 import { type Clock, checkArgument } from '@stratakv/core'
-import { isAmount } from '../argument-checks.ts'
+import { isNonNegative } from '../argument-checks.ts'
 import type { Metadata } from '../metadata.ts'
 import { encodeJson, metadataKeys, type PersistedValues } from '../persisted-values.ts'
 import type { SerialQueue } from '../serial-queue.ts'
@@ -99,11 +99,11 @@ export class PlacementSettings {
   /** Startup options that have no effect because they were changed at run time. */
   get overridden(): readonly OverriddenOption[] {
     const names = (Object.keys(this.#changed) as PlacementOptionName[]).filter((name) => this.given[name] !== undefined)
-    const shown = names.map((name) => {
+    const formatted = names.map((name) => {
       const { key, show } = placementOptions[name] as PlacementOption<unknown>
       return { key, given: show(this.given[name]), changed: show(this.#changed[name]) }
     })
-    return shown.filter(({ given, changed }) => JSON.stringify(given) !== JSON.stringify(changed))
+    return formatted.filter(({ given, changed }) => JSON.stringify(given) !== JSON.stringify(changed))
   }
 
   /** True while the option has a temporary value. */
@@ -128,7 +128,7 @@ export class PlacementSettings {
    */
   async changeFor(changes: Partial<PlacementConfig>, durationMs: number): Promise<void> {
     checkArgument('changes', changes, hasPlacementOptionNames)
-    checkArgument('durationMs', durationMs, isAmount)
+    checkArgument('durationMs', durationMs, isNonNegative)
     return this.#deps.queue.run(async () => {
       placementConfig({ ...this.given, ...changes })
       const untilMs = this.#deps.clock.unixMs() + durationMs
@@ -154,9 +154,9 @@ export class PlacementSettings {
   }
 
   #compose(): PlacementConfig {
-    const passing = [...this.#temporary].filter(([name]) => this.isTemporary(name))
-    this.#currentUntilMs = Math.min(Number.POSITIVE_INFINITY, ...passing.map(([, { untilMs }]) => untilMs))
-    const values = Object.fromEntries(passing.map(([name, { value }]) => [name, value]))
+    const active = [...this.#temporary].filter(([name]) => this.isTemporary(name))
+    this.#currentUntilMs = Math.min(Number.POSITIVE_INFINITY, ...active.map(([, { untilMs }]) => untilMs))
+    const values = Object.fromEntries(active.map(([name, { value }]) => [name, value]))
     return placementConfig({ ...this.given, ...this.#changed, ...values })
   }
 }

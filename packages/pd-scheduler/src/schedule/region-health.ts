@@ -3,11 +3,11 @@ import type { RegionState } from '../region-state.ts'
 import type { ClusterView } from './cluster-view.ts'
 import { isJoint, isVoter } from './operator-step.ts'
 import { allowsStore, hasRole } from './placement/placement-rule.ts'
-import { fitRegion, isFulfilled } from './placement/region-fit.ts'
+import { fitRegion, isSatisfied } from './placement/region-fit.ts'
 import { isSchedulingDenied } from './placement/region-label.ts'
 
 /** True if the region has no down or pending peers. */
-export function isWhole({ downPeers, pendingPeers }: RegionState): boolean {
+function isRegionHealthy({ downPeers, pendingPeers }: RegionState): boolean {
   return downPeers.length === 0 && pendingPeers.length === 0
 }
 
@@ -15,15 +15,15 @@ export function isWhole({ downPeers, pendingPeers }: RegionState): boolean {
  * True if the region has exactly the peers that its placement rules require, all healthy, and is not labeled
  * `schedule=deny`. Only such regions are balanced or merged.
  */
-export function isSettled(state: RegionState, view: ClusterView): boolean {
+export function isHealthyAndReplicated(state: RegionState, view: ClusterView): boolean {
   const { region, leader } = state
-  if (leader === undefined || !isWhole(state) || isJoint(region)) return false
+  if (leader === undefined || !isRegionHealthy(state) || isJoint(region)) return false
   const rules = view.rules.of(region)
   if (rules === undefined || isSchedulingDenied(region, view.labels)) return false
   const stores = region.peers.map(({ storeId }) => view.store(storeId))
   if (stores.some((store) => store?.state !== 'Up')) return false
   const [rule] = rules
-  if (rule === undefined || rules.length > 1) return isFulfilled(fitRegion(state, rules, view))
+  if (rule === undefined || rules.length > 1) return isSatisfied(fitRegion(state, rules, view))
   // Nearly all regions have one rule. There is no need to search for the best fit then.
   return (
     region.peers.length === rule.count &&
@@ -36,7 +36,7 @@ export function storeIds(peers: readonly Peer[]): StoreId[] {
 }
 
 /** The current stores of a region's voters and learners, in the form used by plans. */
-export function placesOf({ region }: RegionState): { readonly voters: StoreId[]; readonly learners: StoreId[] } {
+export function placementOf({ region }: RegionState): { readonly voters: StoreId[]; readonly learners: StoreId[] } {
   const { peers } = region
   return { voters: storeIds(peers.filter(isVoter)), learners: storeIds(peers.filter((peer) => !isVoter(peer))) }
 }

@@ -1,9 +1,9 @@
 import type { Clock, Instant } from '@stratakv/core'
 import type { RegionState } from '../region-state.ts'
-import type { RegionDirectory } from '../reported-regions.ts'
+import type { RegionLookup } from '../regions-info.ts'
 
 /** At this rate, a million regions take about eight minutes. Regions are also checked on each heartbeat. */
-const roundCount = 1024
+const regionsPerRound = 1024
 /**
  * Minimum interval between the starts of two passes. Otherwise a small cluster would be scanned needlessly twice a
  * second.
@@ -25,15 +25,15 @@ export class RegionPatrol {
   }
 
   /** The regions of this round; none while a new pass is not due. */
-  next(regions: RegionDirectory): RegionState[] {
+  next(regions: RegionLookup): RegionState[] {
     const now = this.#clock.now()
     if (this.#from.length === 0) {
       if (now < this.#nextPassAt && !this.#isWorkLeft) return []
       this.#nextPassAt = now + minPassMs
       this.#isWorkLeft = false
     }
-    const states = regions.scan(this.#from, firstKey, roundCount)
-    this.#from = states.length < roundCount ? firstKey : states.at(-1)!.region.endKey
+    const states = regions.scan(this.#from, firstKey, regionsPerRound)
+    this.#from = states.length < regionsPerRound ? firstKey : states.at(-1)!.region.endKey
     return states
   }
 
@@ -43,7 +43,7 @@ export class RegionPatrol {
   }
 
   /** Continues the pass from this key, for example because its rules have changed. */
-  goTo(key: Uint8Array): void {
+  seek(key: Uint8Array): void {
     this.#from = key
     this.#isWorkLeft = true
   }

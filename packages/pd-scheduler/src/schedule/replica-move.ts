@@ -1,9 +1,9 @@
 import { type RegionState, withMovedPeer } from '../region-state.ts'
 import type { ClusterView, StoreView } from './cluster-view.ts'
 import type { OperatorPlan } from './operator-plan.ts'
-import { mayMovePeer, mayTakeLead } from './placement/permitted-moves.ts'
-import { isSettled, placesOf, storeIds } from './region-health.ts'
-import { leaderCandidates, unfitFor } from './store-choice.ts'
+import { canBecomeLeader, mayMovePeer } from './placement/permitted-moves.ts'
+import { isHealthyAndReplicated, placementOf, storeIds } from './region-health.ts'
+import { filterTargetStore, leaderCandidates } from './store-filters.ts'
 
 /**
  * Stores whose state and the placement rules allow them to take over the replica on `source`. Empty if the region is
@@ -11,16 +11,16 @@ import { leaderCandidates, unfitFor } from './store-choice.ts'
  */
 export function replicaTargets(view: ClusterView, state: RegionState, source: StoreView): StoreView[] {
   const { region, approximateSizeMiB: sizeMiB } = state
-  if (!isSettled(state, view) || view.hasOperator(region.id) || !view.isHeard(state)) return []
-  if (!view.hasRoom(source.id, 'remove-peer', sizeMiB)) return []
-  return view.stores.filter((store) => mayTakeReplica(view, state, source, store))
+  if (!isHealthyAndReplicated(state, view) || view.hasOperator(region.id) || !view.hasLeaderStream(state)) return []
+  if (!view.isWithinStoreLimit(source.id, 'remove-peer', sizeMiB)) return []
+  return view.stores.filter((store) => canAcceptReplica(view, state, source, store))
 }
 
 /** True if its state and the placement rules allow `target` to take over the replica on `source`. */
-export function mayTakeReplica(view: ClusterView, state: RegionState, source: StoreView, target: StoreView): boolean {
+export function canAcceptReplica(view: ClusterView, state: RegionState, source: StoreView, target: StoreView): boolean {
   return (
     !storeIds(state.region.peers).includes(target.id) &&
-    unfitFor(target, state.approximateSizeMiB, view) === undefined &&
+    filterTargetStore(target, state.approximateSizeMiB, view) === undefined &&
     mayMovePeer(state, source.id, target.id, view)
   )
 }
@@ -34,11 +34,11 @@ export function replicaMove(
   state: RegionState,
   source: StoreView,
   target: StoreView,
-  why: Pick<OperatorPlan, 'reason' | 'kind'>,
+  descriptor: Pick<OperatorPlan, 'reason' | 'kind'>,
 ): OperatorPlan {
   const moved = withMovedPeer(state, source.id, target.id)
-  const places = placesOf(moved)
-  const leaders = leaderCandidates(view, places.voters, state.region)
-  const followsLeader = state.leader?.storeId === source.id && mayTakeLead(moved, target.id, view)
-  return { ...why, state, ...places, leaders, ...(followsLeader && { leader: target.id }) }
+  const placement = placementOf(moved)
+  const leaders = leaderCandidates(view, placement.voters, state.region)
+  const followsLeader = state.leader?.storeId === source.id && canBecomeLeader(moved, target.id, view)
+  return { ...descriptor, state, ...placement, leaders, ...(followsLeader && { leader: target.id }) }
 }

@@ -1,4 +1,4 @@
-import type { RegionDirectory } from '../reported-regions.ts'
+import type { RegionLookup } from '../regions-info.ts'
 import type { StoreRecord } from '../stores.ts'
 import type { RuleIndex } from './placement/rule-set.ts'
 
@@ -6,7 +6,7 @@ import type { RuleIndex } from './placement/rule-set.ts'
 export interface ReplicationProgress {
   readonly regionCount: number
   /** Regions with enough caught-up voters on stores that are not being removed. */
-  readonly wholeCount: number
+  readonly replicatedCount: number
   /** Voters that a region should have: `replication.max-replicas`, or one per store when there are fewer stores. */
   readonly voterCount: number
   /** Offline stores, with their remaining replica counts. */
@@ -17,7 +17,7 @@ const everyKey = new Uint8Array(0)
 
 /** Computes the replication progress by scanning every region. */
 export function replicationProgress(
-  regions: RegionDirectory,
+  regions: RegionLookup,
   stores: readonly StoreRecord[],
   rules: RuleIndex,
   maxReplicas: number,
@@ -25,7 +25,7 @@ export function replicationProgress(
   const staying = new Set(stores.filter(({ meta }) => meta.state === 'up').map(({ meta }) => meta.id))
   const voterCount = Math.min(maxReplicas, staying.size)
   const all = regions.scan(everyKey, everyKey, 0)
-  const whole = all.filter(({ region, pendingPeers }) => {
+  const replicated = all.filter(({ region, pendingPeers }) => {
     const here = region.peers.filter(({ role, storeId, id }) => {
       return role === 'voter' && staying.has(storeId) && !pendingPeers.some((pending) => pending.id === id)
     })
@@ -34,5 +34,5 @@ export function replicationProgress(
   const draining = stores
     .filter(({ meta }) => meta.state === 'offline')
     .map(({ meta }) => ({ storeId: meta.id, replicaCount: regions.onStore(meta.id).length }))
-  return { regionCount: all.length, wholeCount: whole.length, voterCount, draining }
+  return { regionCount: all.length, replicatedCount: replicated.length, voterCount, draining }
 }

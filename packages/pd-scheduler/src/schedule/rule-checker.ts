@@ -3,11 +3,11 @@ import type { RegionState } from '../region-state.ts'
 import type { ClusterView } from './cluster-view.ts'
 import type { OperatorPlan } from './operator-plan.ts'
 import { isVoter } from './operator-step.ts'
-import { isHealthy, peerTrouble } from './peer-health.ts'
+import { isPeerHealthy, peerFailure } from './peer-health.ts'
 import { allowsStore, type PlacementRule } from './placement/placement-rule.ts'
-import { fitRegion, hasItsPeers, type RegionFit, type RuleFit } from './placement/region-fit.ts'
-import { isSettled, placesOf, storeIds } from './region-health.ts'
-import { bestStore, isolation, leaderCandidates, storesOf } from './store-choice.ts'
+import { fitRegion, isRuleSatisfied, type RegionFit, type RuleFit } from './placement/region-fit.ts'
+import { isHealthyAndReplicated, placementOf, storeIds } from './region-health.ts'
+import { bestStore, distinctScore, leaderCandidates, storesOf } from './store-filters.ts'
 
 /**
  * The rule checker: plans a repair for a region that does not satisfy its placement rules. Only the most urgent repair
@@ -23,10 +23,16 @@ export function checkRules(
   view: ClusterView,
 ): OperatorPlan | undefined {
   // Fast path: without location labels, a healthy and fully replicated region needs nothing.
-  if (rules.every(({ locationLabels }) => locationLabels.length === 0) && isSettled(state, view)) return undefined
+  if (rules.every(({ locationLabels }) => locationLabels.length === 0) && isHealthyAndReplicated(state, view))
+    return undefined
   const check = new RuleCheck(state, fitRegion(state, rules, view), view)
   return (
-    check.stray() ?? check.missing() ?? check.lost('down') ?? check.lost('offline') ?? check.role() ?? check.place()
+    check.fixOrphanPeer() ??
+    check.addMissingPeer() ??
+    check.replaceFailedPeer('down') ??
+    check.replaceFailedPeer('offline') ??
+    check.fixPeerRole() ??
+    check.improveLocation()
   )
 }
 
@@ -35,7 +41,7 @@ interface NewPeer {
   readonly storeId: StoreId
   readonly votes: boolean
   /** Isolation score of the store relative to the rule's other peers. */
-  readonly isolation: number
+  readonly distinctScore: number
 }
 
 interface PeerChanges {
@@ -61,49 +67,51 @@ class RuleCheck {
   }
 
   /** Removes a peer that no rule needs, once the others can do without it. */
-  stray(): OperatorPlan | undefined {
-    const { fits, strays } = this.#fit
-    if (!fits.every(hasItsPeers)) return undefined
-    const areAllWell = fits.every(({ peers }) => peers.every((peer) => this.#isWell(peer)))
-    const mayGo = (peer: Peer) =>
-      (this.#view.config.enableRemoveExtraReplica || this.#troubleOf(peer) !== undefined) &&
-      (areAllWell || !this.#isWell(peer)) &&
+  fixOrphanPeer(): OperatorPlan | undefined {
+    const { fits, orphanPeers } = this.#fit
+    if (!fits.every(isRuleSatisfied)) return undefined
+    const areAllHealthy = fits.every(({ peers }) => peers.every((peer) => this.#isHealthy(peer)))
+    const canRemove = (peer: Peer) =>
+      (this.#view.config.enableRemoveExtraReplica || this.#failureOf(peer) !== undefined) &&
+      (areAllHealthy || !this.#isHealthy(peer)) &&
       this.#isSafeWithout(peer)
-    const [worst] = strays.filter(mayGo).sort((left, right) => Number(this.#isWell(left)) - Number(this.#isWell(right)))
+    const [worst] = orphanPeers
+      .filter(canRemove)
+      .sort((left, right) => Number(this.#isHealthy(left)) - Number(this.#isHealthy(right)))
     return worst && this.#plan('remove-orphan-peer', { remove: worst })
   }
 
-  missing(): OperatorPlan | undefined {
+  addMissingPeer(): OperatorPlan | undefined {
     if (!this.#view.config.enableMakeUpReplica) return undefined
     const isLearner = ({ rule }: RuleFit) => Number(rule.role === 'learner')
     const lacking = this.#fit.fits.filter(({ rule, peers }) => peers.length < rule.count)
     // Without enough voters a region can lose its data, so they come first.
     for (const { rule, peers } of lacking.sort((left, right) => isLearner(left) - isLearner(right))) {
-      const target = this.#bestBeside(peers, rule) ?? this.#exchangeFor(rule)
+      const target = this.#selectStore(peers, rule) ?? this.#selectStoreBySwap(rule)
       if (target !== undefined) return this.#plan('add-rule-peer', { add: target })
     }
     return undefined
   }
 
   /** Replaces a peer whose store is down or offline. */
-  lost(trouble: 'down' | 'offline'): OperatorPlan | undefined {
+  replaceFailedPeer(failure: 'down' | 'offline'): OperatorPlan | undefined {
     const { enableRemoveDownReplica, enableReplaceOfflineReplica } = this.#view.config
-    if (!(trouble === 'down' ? enableRemoveDownReplica : enableReplaceOfflineReplica)) return undefined
+    if (!(failure === 'down' ? enableRemoveDownReplica : enableReplaceOfflineReplica)) return undefined
     for (const { rule, peers } of this.#fit.fits) {
-      for (const peer of peers.filter((each) => this.#troubleOf(each) === trouble)) {
-        const add = this.#bestBeside(without(peers, peer), rule)
+      for (const peer of peers.filter((each) => this.#failureOf(each) === failure)) {
+        const add = this.#selectStore(without(peers, peer), rule)
         const who = peer.id === this.#state.leader?.id ? 'leader-peer' : 'peer'
-        if (add !== undefined) return this.#plan(`replace-rule-${trouble}-${who}`, { remove: peer, add })
+        if (add !== undefined) return this.#plan(`replace-rule-${failure}-${who}`, { remove: peer, add })
       }
     }
     return undefined
   }
 
   /** Gives a peer the role that its rule requires. */
-  role(): OperatorPlan | undefined {
-    for (const { rule, misfits } of this.#fit.fits) {
+  fixPeerRole(): OperatorPlan | undefined {
+    for (const { rule, peersWithWrongRole } of this.#fit.fits) {
       // A learner that has not caught up would delay commits as a voter, and could not become the leader.
-      for (const peer of misfits.filter((each) => this.#isWell(each))) {
+      for (const peer of peersWithWrongRole.filter((each) => this.#isHealthy(each))) {
         const plan = this.#roleOf(peer, rule)
         if (plan !== undefined) return plan
       }
@@ -112,48 +120,48 @@ class RuleCheck {
   }
 
   /** Moves the least isolated peer of a rule if another store has a better isolation score. */
-  place(): OperatorPlan | undefined {
+  improveLocation(): OperatorPlan | undefined {
     const { fits } = this.#fit
-    if (!this.#view.config.enableLocationReplacement || !fits.every(hasItsPeers)) return undefined
-    if (!this.#state.region.peers.every((peer) => this.#isWell(peer))) return undefined
+    if (!this.#view.config.enableLocationReplacement || !fits.every(isRuleSatisfied)) return undefined
+    if (!this.#state.region.peers.every((peer) => this.#isHealthy(peer))) return undefined
     for (const fit of fits) {
       const closest = this.#closest(fit)
       if (closest === undefined) continue
-      const add = this.#bestBeside(without(fit.peers, closest.peer), fit.rule)
-      if (add !== undefined && add.isolation > closest.isolation)
+      const add = this.#selectStore(without(fit.peers, closest.peer), fit.rule)
+      if (add !== undefined && add.distinctScore > closest.distinctScore)
         return this.#plan('move-to-better-location', { remove: closest.peer, add })
     }
     return undefined
   }
 
   #roleOf(peer: Peer, rule: PlacementRule): OperatorPlan | undefined {
-    const others = storeIds(without(this.#voters, peer).filter((each) => this.#isWell(each)))
+    const others = storeIds(without(this.#voters, peer).filter((each) => this.#isHealthy(each)))
     if (rule.role === 'learner') {
       return this.#isSafeWithout(peer) ? this.#plan('fix-demote-voter', { demote: peer }) : undefined
     }
     if (!isVoter(peer)) {
       // The learner takes the place of a voter that no rule needs, such as one on a store that is down.
-      const stray = this.#fit.strays.find((each) => isVoter(each))
-      return this.#plan('fix-peer-role', { promote: peer, ...(stray !== undefined && { remove: stray }) })
+      const orphan = this.#fit.orphanPeers.find((each) => isVoter(each))
+      return this.#plan('fix-peer-role', { promote: peer, ...(orphan !== undefined && { remove: orphan }) })
     }
     const wanted = rule.role === 'leader' ? [peer.storeId] : others
     const [leader] = leaderCandidates(this.#view, wanted, this.#state.region)
     return leader === undefined ? undefined : this.#plan(`fix-${rule.role}-role`, { leader })
   }
 
-  #closest({ rule, peers }: RuleFit): { readonly peer: Peer; readonly isolation: number } | undefined {
+  #closest({ rule, peers }: RuleFit): { readonly peer: Peer; readonly distinctScore: number } | undefined {
     if (rule.locationLabels.length === 0 || peers.length < 2) return undefined
     const apart = peers.map((peer) => {
       const [store] = storesOf(this.#view, [peer.storeId])
       const others = storesOf(this.#view, storeIds(without(peers, peer)))
-      return { peer, isolation: store === undefined ? 0 : isolation(store, others, rule.locationLabels) }
+      return { peer, distinctScore: store === undefined ? 0 : distinctScore(store, others, rule.locationLabels) }
     })
-    return apart.reduce((least, each) => (each.isolation < least.isolation ? each : least))
+    return apart.reduce((least, each) => (each.distinctScore < least.distinctScore ? each : least))
   }
 
-  #bestBeside(peers: readonly Peer[], rule: PlacementRule): NewPeer | undefined {
-    const held = new Set(storeIds(this.#state.region.peers))
-    const found = bestStore(this.#view, rule, held, storeIds(peers), this.#state.approximateSizeMiB)
+  #selectStore(peers: readonly Peer[], rule: PlacementRule): NewPeer | undefined {
+    const currentStores = new Set(storeIds(this.#state.region.peers))
+    const found = bestStore(this.#view, rule, currentStores, storeIds(peers), this.#state.approximateSizeMiB)
     return found && { ...found, votes: rule.role !== 'learner' }
   }
 
@@ -161,39 +169,39 @@ class RuleCheck {
    * Handles a rule whose eligible stores all hold peers of other rules: finds a new store for one of those rules, so
    * that its existing peer can count for this rule.
    */
-  #exchangeFor(rule: PlacementRule): NewPeer | undefined {
+  #selectStoreBySwap(rule: PlacementRule): NewPeer | undefined {
     for (const { rule: other, peers } of this.#fit.fits) {
       const isShared = storesOf(this.#view, storeIds(peers)).some(({ labels }) => allowsStore(rule, labels))
-      const found = other !== rule && isShared ? this.#bestBeside(peers, other) : undefined
+      const found = other !== rule && isShared ? this.#selectStore(peers, other) : undefined
       if (found !== undefined) return found
     }
     return undefined
   }
 
-  #troubleOf(peer: Peer): 'down' | 'offline' | undefined {
-    return peerTrouble(this.#state, peer, this.#view)
+  #failureOf(peer: Peer): 'down' | 'offline' | undefined {
+    return peerFailure(this.#state, peer, this.#view)
   }
 
-  #isWell(peer: Peer): boolean {
-    return isHealthy(this.#state, peer, this.#view)
+  #isHealthy(peer: Peer): boolean {
+    return isPeerHealthy(this.#state, peer, this.#view)
   }
 
   /** True when a majority of the other voters is healthy. The region can then still commit, including the change itself. */
   #isSafeWithout(peer: Peer): boolean {
     const stay = without(this.#voters, peer)
-    return stay.filter((each) => this.#isWell(each)).length > stay.length / 2
+    return stay.filter((each) => this.#isHealthy(each)).length > stay.length / 2
   }
 
   #plan(reason: string, { add, remove, promote, demote, leader }: PeerChanges): OperatorPlan {
-    const present = placesOf(this.#state)
+    const current = placementOf(this.#state)
     const stays = (storeId: StoreId) => ![remove, promote, demote].some((peer) => peer?.storeId === storeId)
-    const voters = present.voters.filter(stays)
-    const learners = present.learners.filter(stays)
+    const voters = current.voters.filter(stays)
+    const learners = current.learners.filter(stays)
     if (promote !== undefined) voters.push(promote.storeId)
     if (demote !== undefined) learners.push(demote.storeId)
     if (add !== undefined) (add.votes ? voters : learners).push(add.storeId)
-    const well = storeIds(this.#state.region.peers.filter((peer) => this.#isWell(peer)))
-    const leaders = leaderCandidates(this.#view, well, this.#state.region)
+    const healthyStores = storeIds(this.#state.region.peers.filter((peer) => this.#isHealthy(peer)))
+    const leaders = leaderCandidates(this.#view, healthyStores, this.#state.region)
     return {
       reason,
       kind: 'replica',

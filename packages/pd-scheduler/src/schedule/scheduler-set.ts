@@ -12,10 +12,10 @@ import { encodeJson, metadataKeys, type PersistedValues } from '../persisted-val
 import type { SerialQueue } from '../serial-queue.ts'
 import type { ClusterScheduler, SchedulerSettings, SchedulerType } from './cluster-scheduler.ts'
 import type { Operator } from './operator.ts'
-import { type SchedulerStatus, SchedulerTurns, type SchedulerTurnsDeps } from './scheduler-turns.ts'
+import { SchedulerController, type SchedulerControllerDeps, type SchedulerStatus } from './scheduler-controller.ts'
 import { schedulerTypes } from './schedulers/scheduler-types.ts'
 
-export interface SchedulerSetDeps extends SchedulerTurnsDeps {
+export interface SchedulerSetDeps extends SchedulerControllerDeps {
   readonly metadata: Metadata
   readonly values: PersistedValues
   /** Runs one change at a time. */
@@ -32,12 +32,12 @@ interface SavedScheduler {
 }
 
 /** Schedulers of PD 6.1 that are not implemented. */
-const missing = ['random-merge-scheduler', 'split-bucket-scheduler']
+const unsupported = ['random-merge-scheduler', 'split-bucket-scheduler']
 
 /** The active schedulers: adds, removes, pauses, configures, persists and runs them. */
 export class SchedulerSet {
   readonly #deps: SchedulerSetDeps
-  readonly #turns = new Map<string, SchedulerTurns>()
+  readonly #controllers = new Map<string, SchedulerController>()
   readonly #problems: string[] = []
   /** Stores whose leaders one scheduler controls exclusively. */
   #pausedStores: ReadonlySet<StoreId> = new Set()
@@ -47,7 +47,7 @@ export class SchedulerSet {
     const names = deps.metadata.entries(metadataKeys.schedulerPrefix).map(([key]) => nameIn(key))
     const defaults = schedulerTypes.filter(({ isDefault }) => isDefault).map(({ name }) => name)
     for (const name of new Set([...defaults, ...names])) {
-      const scheduler = this.#restored(name)
+      const scheduler = this.#restore(name)
       if (scheduler !== undefined) this.#put(scheduler)
     }
   }
@@ -62,7 +62,7 @@ export class SchedulerSet {
 
   /** The schedulers that are in use, in order of their names. */
   list(): SchedulerStatus[] {
-    return [...this.#turns.keys()].sort().map((name) => this.status(name))
+    return [...this.#controllers.keys()].sort().map((name) => this.status(name))
   }
 
   /** @throws SchedulerNotFoundError */
@@ -72,7 +72,9 @@ export class SchedulerSet {
 
   /** Names of default schedulers that were removed. */
   removedDefaults(): string[] {
-    return schedulerTypes.filter(({ name, isDefault }) => isDefault && !this.#turns.has(name)).map(({ name }) => name)
+    return schedulerTypes
+      .filter(({ name, isDefault }) => isDefault && !this.#controllers.has(name))
+      .map(({ name }) => name)
   }
 
   /** True if one scheduler has exclusive control of the store's leaders. */
@@ -90,13 +92,14 @@ export class SchedulerSet {
     checkArgument('request', request, is.record)
     return this.#deps.queue.run(async () => {
       const type = schedulerTypes.find(({ name }) => name === typeName)
-      if (missing.includes(typeName)) throw new InvalidSchedulerError(typeName, `StrataKV does not support ${typeName}`)
+      if (unsupported.includes(typeName))
+        throw new InvalidSchedulerError(typeName, `StrataKV does not support ${typeName}`)
       if (type === undefined) throw new UnknownSchedulerTypeError(typeName)
-      const present = this.#turns.get(typeName)?.scheduler
-      const scheduler = this.#changed(type, present?.settings ?? {}, request)
-      if (this.#turns.has(scheduler.name) && type.withoutStore === undefined)
+      const current = this.#controllers.get(typeName)?.scheduler
+      const scheduler = this.#changed(type, current?.settings ?? {}, request)
+      if (this.#controllers.has(scheduler.name) && type.withoutStore === undefined)
         throw new SchedulerExistsError(scheduler.name)
-      await this.#adopt(scheduler)
+      await this.#persistAndApply(scheduler)
       return scheduler.name
     })
   }
@@ -112,7 +115,7 @@ export class SchedulerSet {
       const { settings } = this.#existing(name).scheduler
       const scheduler = this.#changed(typeOf(name)!, settings, request)
       if (JSON.stringify(scheduler.settings) === JSON.stringify(settings)) return false
-      await this.#adopt(scheduler)
+      await this.#persistAndApply(scheduler)
       return true
     })
   }
@@ -132,7 +135,7 @@ export class SchedulerSet {
       if (type.withoutStore === undefined) throw new SchedulerStoreNotFoundError(name, id)
       const left = type.withoutStore(settings, id)
       if (left === undefined) await this.#drop(name)
-      else await this.#adopt(type.create(left))
+      else await this.#persistAndApply(type.create(left))
       return left === undefined ? 'last' : 'more'
     })
   }
@@ -154,35 +157,36 @@ export class SchedulerSet {
   pause(name: string, durationMs: number): void {
     checkArgument('name', name, is.string)
     checkArgument('durationMs', durationMs, is.number(0))
-    const turns = name === 'all' ? [...this.#turns.values()] : [this.#existing(name)]
-    for (const each of turns) each.pause(durationMs)
+    const controllers = name === 'all' ? [...this.#controllers.values()] : [this.#existing(name)]
+    for (const each of controllers) each.pause(durationMs)
   }
 
   /** Time until the next scheduler is due. */
   dueInMs(): number {
     const now = this.#deps.clock.now()
-    return Math.max(0, Math.min(...[...this.#turns.values()].map(({ dueAt }) => dueAt - now)))
+    return Math.max(0, Math.min(...[...this.#controllers.values()].map(({ dueAt }) => dueAt - now)))
   }
 
   /**
-   * Runs each scheduler that is due. If `ended`, an operator that has just finished, is given, only the schedulers that
+   * Runs each scheduler that is due. If `finished`, an operator that has just finished, is given, only the schedulers that
    * it wakes are run: when many operators finish together, the others should see all the freed slots in one run.
    */
-  run(ended?: Operator): void {
-    for (const turns of this.#turns.values()) {
-      const isDue = ended === undefined ? turns.dueAt <= this.#deps.clock.now() : turns.isWokenBy(ended)
-      if (isDue) turns.take(ended)
+  run(finished?: Operator): void {
+    for (const controller of this.#controllers.values()) {
+      const isDue = finished === undefined ? controller.dueAt <= this.#deps.clock.now() : controller.isWokenBy(finished)
+      if (isDue) controller.run(finished)
     }
   }
 
   /** Runs the scheduler that controls this store's leaders, because the store has a new leader. */
-  leaderArrived(id: StoreId): void {
+  onNewLeader(id: StoreId): void {
     if (!this.#pausedStores.has(id)) return
-    for (const turns of this.#turns.values()) if (turns.scheduler.pausedStores?.includes(id)) turns.take()
+    for (const controller of this.#controllers.values())
+      if (controller.scheduler.pausedStores?.includes(id)) controller.run()
   }
 
   /** Restores a persisted scheduler, or creates a default one. @returns undefined if it was removed or is invalid */
-  #restored(name: string): ClusterScheduler | undefined {
+  #restore(name: string): ClusterScheduler | undefined {
     const type = typeOf(name)
     if (type === undefined) {
       this.#problems.push(`the saved scheduler ${name} has an unknown type and is disabled`)
@@ -199,11 +203,11 @@ export class SchedulerSet {
   }
 
   /** @throws InvalidSchedulerError, StoreNotFoundError */
-  #changed(type: SchedulerType, present: SchedulerSettings, request: SchedulerSettings): ClusterScheduler {
+  #changed(type: SchedulerType, current: SchedulerSettings, request: SchedulerSettings): ClusterScheduler {
     const { name: _, ...change } = request
-    const settings = type.change?.(present, request, this.#deps.view) ?? { ...present, ...change }
+    const settings = type.change?.(current, request, this.#deps.view) ?? { ...current, ...change }
     const scheduler = type.create(settings)
-    const own = this.#turns.get(scheduler.name)?.scheduler.pausedStores ?? []
+    const own = this.#controllers.get(scheduler.name)?.scheduler.pausedStores ?? []
     const taken = scheduler.pausedStores?.find((id) => this.#pausedStores.has(id) && !own.includes(id))
     if (taken !== undefined) {
       throw new InvalidSchedulerError(type.name, `store ${taken} is paused for leader transfer by another scheduler`)
@@ -211,13 +215,13 @@ export class SchedulerSet {
     return scheduler
   }
 
-  #existing(name: string): SchedulerTurns {
-    const turns = this.#turns.get(name)
-    if (turns === undefined) throw new SchedulerNotFoundError(name)
-    return turns
+  #existing(name: string): SchedulerController {
+    const controller = this.#controllers.get(name)
+    if (controller === undefined) throw new SchedulerNotFoundError(name)
+    return controller
   }
 
-  async #adopt(scheduler: ClusterScheduler): Promise<void> {
+  async #persistAndApply(scheduler: ClusterScheduler): Promise<void> {
     await this.#save(scheduler.name, { isRemoved: false, settings: scheduler.settings })
     this.#put(scheduler)
   }
@@ -225,35 +229,39 @@ export class SchedulerSet {
   async #drop(name: string): Promise<void> {
     if (typeOf(name)!.isDefault) await this.#save(name, { isRemoved: true, settings: {} })
     else await this.#deps.metadata.commit([{ key: metadataKeys.scheduler(name), value: undefined }])
-    this.#turns.get(name)?.end()
-    this.#turns.delete(name)
-    this.#notePausedStores()
+    this.#controllers.get(name)?.close()
+    this.#controllers.delete(name)
+    this.#updatePausedStores()
   }
 
   #put(scheduler: ClusterScheduler): void {
-    const known = this.#turns.get(scheduler.name)
+    const known = this.#controllers.get(scheduler.name)
     if (known !== undefined) known.replace(scheduler)
     else {
-      const turns = new SchedulerTurns(this.#deps, scheduler, (settings) => this.#changedItself(turns, settings))
-      this.#turns.set(scheduler.name, turns)
+      const controller = new SchedulerController(this.#deps, scheduler, (settings) =>
+        this.#persistOwnChange(controller, settings),
+      )
+      this.#controllers.set(scheduler.name, controller)
     }
-    this.#notePausedStores()
+    this.#updatePausedStores()
   }
 
   /** Persists settings that a scheduler has changed itself. They are already in effect. */
-  #changedItself({ scheduler }: SchedulerTurns, settings: SchedulerSettings): void {
+  #persistOwnChange({ scheduler }: SchedulerController, settings: SchedulerSettings): void {
     const { name } = scheduler
-    this.#notePausedStores()
+    this.#updatePausedStores()
     this.#deps.queue
       .run(async () => {
-        if (this.#turns.get(name)?.scheduler === scheduler) await this.#save(name, { isRemoved: false, settings })
+        if (this.#controllers.get(name)?.scheduler === scheduler) await this.#save(name, { isRemoved: false, settings })
       })
       // Other callers will see the write error. After a restart, the scheduler makes the decision again.
       .catch(() => undefined)
   }
 
-  #notePausedStores(): void {
-    this.#pausedStores = new Set([...this.#turns.values()].flatMap(({ scheduler }) => scheduler.pausedStores ?? []))
+  #updatePausedStores(): void {
+    this.#pausedStores = new Set(
+      [...this.#controllers.values()].flatMap(({ scheduler }) => scheduler.pausedStores ?? []),
+    )
     this.#deps.onPausedStores()
   }
 

@@ -1,8 +1,8 @@
 import type { Instant, StoreId } from '@stratakv/core'
 
-export type StoreFlow = 'add-peer' | 'remove-peer'
+export type StoreLimitType = 'add-peer' | 'remove-peer'
 
-/** Cost of one large replica. A bucket holds as much, so that one large replica can move at once (pd v6.1.0, server/core/storelimit). */
+/** Cost of one large replica. A bucket holds as much, so that one large replica can move immediately (pd v6.1.0, server/core/storelimit). */
 const largeCost = 1000
 const smallCost = 200
 const largeAboveMiB = 20
@@ -17,26 +17,26 @@ export function moveCost(sizeMiB: number): number {
 
 /** Limits how fast replicas are added to a store and removed from it, with a token bucket for each. */
 export class StoreLimits {
-  readonly #perMinute: (id: StoreId, flow: StoreFlow) => number
+  readonly #perMinute: (id: StoreId, flow: StoreLimitType) => number
   readonly #buckets = new Map<string, { tokens: number; at: Instant }>()
 
   /** @param perMinute returns a store's current limit, in large replicas per minute */
-  constructor(perMinute: (id: StoreId, flow: StoreFlow) => number) {
+  constructor(perMinute: (id: StoreId, flow: StoreLimitType) => number) {
     this.#perMinute = perMinute
   }
 
-  hasRoom(id: StoreId, flow: StoreFlow, sizeMiB: number, now: Instant): boolean {
+  isAvailable(id: StoreId, flow: StoreLimitType, sizeMiB: number, now: Instant): boolean {
     return this.#tokens(id, flow, now) >= moveCost(sizeMiB)
   }
 
   /** Consumes the tokens for a move. The bucket may go negative if `isAvailable` was not checked first. */
-  take(id: StoreId, flow: StoreFlow, sizeMiB: number, now: Instant): void {
+  take(id: StoreId, flow: StoreLimitType, sizeMiB: number, now: Instant): void {
     const cost = moveCost(sizeMiB)
     if (cost === 0) return
     this.#buckets.set(`${flow} ${id}`, { tokens: this.#tokens(id, flow, now) - cost, at: now })
   }
 
-  #tokens(id: StoreId, flow: StoreFlow, now: Instant): number {
+  #tokens(id: StoreId, flow: StoreLimitType, now: Instant): number {
     const perMs = (this.#perMinute(id, flow) * largeCost) / minuteMs
     // At a rate above one large replica per second, a bucket holds the tokens of one second. Otherwise the rate could not be reached.
     const capacity = Math.max(largeCost, perMs * 1000)

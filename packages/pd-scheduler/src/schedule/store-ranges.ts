@@ -1,9 +1,8 @@
-import type { StoreId } from '@stratakv/core'
+import type { KeyRange, StoreId } from '@stratakv/core'
 import { InvalidSchedulerError, SchedulerStoreNotFoundError, StoreNotFoundError } from '../errors.ts'
 import type { SchedulerSettings } from './cluster-scheduler.ts'
 import type { ClusterView } from './cluster-view.ts'
 import { allKeysJson, type KeyRangeJson, keyRangesOf } from './key-range-json.ts'
-import type { KeyRange } from './key-ranges.ts'
 
 /** A store in the settings of evict-leader or grant-leader, with the key ranges that the scheduler applies to. */
 export interface StoreRanges {
@@ -45,18 +44,18 @@ export function requestedStore(scheduler: string, request: SchedulerSettings, vi
 }
 
 /** Adds a store to the settings. An existing store keeps its ranges unless new ones are given. */
-export function withStore(present: SchedulerSettings, id: StoreId, ranges: unknown): SchedulerSettings {
-  const known = (present[field] ?? {}) as StoreRangesJson
-  return { ...present, [field]: { ...known, [String(id)]: ranges ?? known[String(id)] ?? [allKeysJson] } }
+export function withStore(current: SchedulerSettings, id: StoreId, ranges: unknown): SchedulerSettings {
+  const known = (current[field] ?? {}) as StoreRangesJson
+  return { ...current, [field]: { ...known, [String(id)]: ranges ?? known[String(id)] ?? [allKeysJson] } }
 }
 
 /** The settings without a store. @returns undefined when it was the last one @throws SchedulerStoreNotFoundError */
 export function withoutStore(
   scheduler: string,
-  present: SchedulerSettings,
+  current: SchedulerSettings,
   id: StoreId,
 ): SchedulerSettings | undefined {
-  const { [String(id)]: removed, ...left } = (present[field] ?? {}) as StoreRangesJson
+  const { [String(id)]: removed, ...left } = (current[field] ?? {}) as StoreRangesJson
   if (removed === undefined) throw new SchedulerStoreNotFoundError(scheduler, id)
-  return Object.keys(left).length === 0 ? undefined : { ...present, [field]: left }
+  return Object.keys(left).length === 0 ? undefined : { ...current, [field]: left }
 }

@@ -2,7 +2,7 @@ import type { StoreId } from '@stratakv/core'
 import type { StoreView } from './cluster-view.ts'
 
 /** Initial number of concurrent transfers per store. It doubles with each round of fast transfers. */
-const countFirst = 8
+const initialCount = 8
 /** At 50 ms a transfer this is 2,500 leaders a second. More would only lengthen queues. */
 const maxCount = 128
 /**
@@ -19,7 +19,7 @@ const minLostMs = 2000
 /** Writes are slow if they wait more than 1.5 times the baseline plus this slack. */
 const clientSlackMs = 5
 /** A slow store that has sent no heartbeat for this long no longer throttles transfers. */
-const maxSilentMs = 30_000
+const slowStoreExpiryMs = 30_000
 /** Each healthy store heartbeat raises the ceiling by this many transfers. */
 const countStep = 16
 
@@ -28,20 +28,20 @@ export interface SlowStore {
   readonly storeId: StoreId
   readonly measure: 'proposeWaitMs' | 'loopDelayMs'
   readonly ms: number
-  readonly usualMs: number
+  readonly baselineMs: number
 }
 
 /** Fewer transfers a second than this do not make a store slow. */
 const busyPerSecond = 10
 
-interface Known {
+interface StoreHistory {
   reportedAtMs: number
   /** True if many leaders had moved before that heartbeat. */
   wasBusy: boolean
   /** Number of finished transfers at the store's last heartbeat. */
-  endedCount: number
+  finishedCount: number
   /** The baseline of each measure while no leaders move, in ms. */
-  readonly usual: Map<SlowStore['measure'], number>
+  readonly baselines: Map<SlowStore['measure'], number>
 }
 
 /**
@@ -52,12 +52,12 @@ interface Known {
  */
 export class TransferWindow {
   /** The window allowed by transfer durations. */
-  #size = countFirst
+  #size = initialCount
   /** The window allowed by client latency. */
   #ceiling = maxCount
   #isProbing = true
-  #leastMs = Number.POSITIVE_INFINITY
-  #endedCount = 0
+  #minDurationMs = Number.POSITIVE_INFINITY
+  #finishedCount = 0
   /**
    * Transfers finished in the current round, which is one window long. Rounds are judged as a whole, because single
    * transfers are slow for many reasons.
@@ -65,7 +65,7 @@ export class TransferWindow {
   #roundCount = 0
   /** The shortest duration in the current round. */
   #roundMs = Number.POSITIVE_INFINITY
-  readonly #stores = new Map<StoreId, Known>()
+  readonly #stores = new Map<StoreId, StoreHistory>()
   readonly #slow = new Map<StoreId, SlowStore>()
 
   /** The current limit on concurrent transfers per store. */
@@ -79,14 +79,14 @@ export class TransferWindow {
   }
 
   /** Records a successful transfer. */
-  ended(tookMs: number): void {
-    this.#endedCount++
-    if (tookMs >= minLostMs) return
-    const isSlow = (ms: number) => ms > this.#leastMs * 2 + transferSlackMs
+  onTransferFinished(durationMs: number): void {
+    this.#finishedCount++
+    if (durationMs >= minLostMs) return
+    const isSlow = (ms: number) => ms > this.#minDurationMs * 2 + transferSlackMs
     // The minimum drifts up slowly, because the network or the load may have changed permanently.
-    this.#leastMs = Math.min(tookMs, this.#leastMs * 1.0001)
-    if (!isSlow(tookMs)) this.#size = Math.min(maxCount, this.#size + (this.#isProbing ? 1 : 1 / this.#size))
-    this.#roundMs = Math.min(this.#roundMs, tookMs)
+    this.#minDurationMs = Math.min(durationMs, this.#minDurationMs * 1.0001)
+    if (!isSlow(durationMs)) this.#size = Math.min(maxCount, this.#size + (this.#isProbing ? 1 : 1 / this.#size))
+    this.#roundMs = Math.min(this.#roundMs, durationMs)
     if (++this.#roundCount < this.#size) return
     if (isSlow(this.#roundMs)) this.#slowDown()
     else this.#roundCount = 0
@@ -97,28 +97,33 @@ export class TransferWindow {
   #slowDown(): void {
     this.#isProbing = false
     // At the minimum window, concurrency is not the cause: the stores are busy with other work.
-    if (this.#size <= minCount) this.#leastMs = this.#roundMs
+    if (this.#size <= minCount) this.#minDurationMs = this.#roundMs
     this.#size = Math.max(minCount, this.#size * 0.7)
     // The next transfers to finish started before the decrease, so they do not count.
     this.#roundCount = -this.#size
   }
 
   /** Records the client latency in a store's latest heartbeat. A heartbeat that was already seen is ignored. */
-  note(store: StoreView): void {
-    const known = this.#stores.get(store.id) ?? { reportedAtMs: 0, wasBusy: false, endedCount: 0, usual: new Map() }
-    if (store.reportedAtMs === known.reportedAtMs) return
-    this.#stores.set(store.id, known)
-    const movedCount = this.#endedCount - known.endedCount
-    const isQuiet = movedCount === 0
-    const isBusy = movedCount >= ((store.reportedAtMs - known.reportedAtMs) / 1000) * busyPerSecond
+  observe(store: StoreView): void {
+    const history = this.#stores.get(store.id) ?? {
+      reportedAtMs: 0,
+      wasBusy: false,
+      finishedCount: 0,
+      baselines: new Map(),
+    }
+    if (store.reportedAtMs === history.reportedAtMs) return
+    this.#stores.set(store.id, history)
+    const movedCount = this.#finishedCount - history.finishedCount
+    const isIdle = movedCount === 0
+    const isBusy = movedCount >= ((store.reportedAtMs - history.reportedAtMs) / 1000) * busyPerSecond
     // The first heartbeat of a busy period also covers the time before it, typically the restart of a store that is
     // now getting its leaders back.
-    const isAboutTransfers = isBusy && known.wasBusy
-    known.reportedAtMs = store.reportedAtMs
-    known.wasBusy = isBusy
-    known.endedCount = this.#endedCount
+    const isAboutTransfers = isBusy && history.wasBusy
+    history.reportedAtMs = store.reportedAtMs
+    history.wasBusy = isBusy
+    history.finishedCount = this.#finishedCount
     const slow = (['proposeWaitMs', 'loopDelayMs'] as const)
-      .map((measure) => judge(store, measure, known, isQuiet))
+      .map((measure) => detectSlowness(store, measure, history, isIdle))
       .find((found) => found !== undefined)
     // A store that is slow although no leaders move is not helped by moving them more slowly.
     if (slow !== undefined && isAboutTransfers) {
@@ -128,24 +133,24 @@ export class TransferWindow {
     }
     this.#slow.delete(store.id)
     for (const id of this.#slow.keys()) {
-      if (store.reportedAtMs - this.#stores.get(id)!.reportedAtMs > maxSilentMs) this.#slow.delete(id)
+      if (store.reportedAtMs - this.#stores.get(id)!.reportedAtMs > slowStoreExpiryMs) this.#slow.delete(id)
     }
     if (this.#slow.size === 0) this.#ceiling = Math.min(maxCount, this.#ceiling + countStep)
   }
 }
 
-function judge(
+function detectSlowness(
   store: StoreView,
   measure: SlowStore['measure'],
-  { usual }: Known,
-  isQuiet: boolean,
+  { baselines }: StoreHistory,
+  isIdle: boolean,
 ): SlowStore | undefined {
   const ms = store[measure]
   if (ms === undefined) return undefined
-  const usualMs = usual.get(measure) ?? ms
+  const baselineMs = baselines.get(measure) ?? ms
   // While leaders move, the baseline adapts slowly. Otherwise the latency caused by transfers would soon become the
   // baseline.
-  const share = isQuiet || ms < usualMs ? 0.5 : 0.05
-  usual.set(measure, usualMs + (ms - usualMs) * share)
-  return ms > usualMs * 1.5 + clientSlackMs ? { storeId: store.id, measure, ms, usualMs } : undefined
+  const share = isIdle || ms < baselineMs ? 0.5 : 0.05
+  baselines.set(measure, baselineMs + (ms - baselineMs) * share)
+  return ms > baselineMs * 1.5 + clientSlackMs ? { storeId: store.id, measure, ms, baselineMs } : undefined
 }

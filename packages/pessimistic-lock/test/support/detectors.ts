@@ -17,7 +17,7 @@ export function openDetector(clock: Clock, link: DeadlockLink = inProcessDeadloc
 /** The detector of a store that leads the only region. */
 export function openLeader(clock: Clock): DeadlockDetector {
   const { detector } = openDetector(clock)
-  detector.observer.onBeginLeading?.(wholeRegion, 6, true)
+  detector.observer.onBecomeLeader?.(wholeRegion, 6, true)
   return detector
 }
 

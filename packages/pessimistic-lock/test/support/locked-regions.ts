@@ -54,7 +54,7 @@ export function openLockedRegions({
     table,
     /** The locks for a command that begins now. */
     locksOf: (regionId: RegionId): MemoryLocks =>
-      snapshotOf(regions, regionId, ({ region, term }) => table.ofRegion(region, term)),
+      snapshotOf(regions, regionId, ({ region, term }) => table.forRegion(region, term)),
     /** The start timestamp of the lock that is written to the region. */
     writtenLock: (kv: Kv, regionId: RegionId, key: string): bigint | undefined =>
       snapshotOf(kv, regionId, (snapshot) => {
@@ -72,6 +72,6 @@ export function keysOf(locks: MemoryLocks): string {
     .join(' ')
 }
 
-export function acquire(locks: MemoryLocks, ...keys: string[]): 'acquired' | 'refused' {
+export function acquire(locks: MemoryLocks, ...keys: string[]): 'acquired' | 'rejected' {
   return locks.acquire(keys.map((key, at) => ({ key: text(key), lock: lockOf(BigInt(at + 10)) })))
 }

@@ -1,6 +1,6 @@
 import type { Profiler } from 'node:inspector'
 import { frameOf } from '../call-frame.ts'
-import type { ProfileBuilder, StackId, ValueMeaning } from '../stacks/profile-builder.ts'
+import type { ProfileBuilder, SampleType, StackId } from '../stacks/profile-builder.ts'
 import { beginRecording } from './cpu-sampler.ts'
 
 /**
@@ -12,7 +12,7 @@ import { beginRecording } from './cpu-sampler.ts'
  *
  * pprof tools show the last one by default.
  */
-export const cpuMeanings: readonly ValueMeaning[] = [
+export const cpuSampleTypes: readonly SampleType[] = [
   { type: 'samples', unit: 'count' },
   { type: 'wall', unit: 'nanoseconds' },
   { type: 'cpu', unit: 'nanoseconds' },
@@ -21,7 +21,7 @@ export const cpuMeanings: readonly ValueMeaning[] = [
 const nsInUs = 1000
 
 /**
- * Adds a V8 profile to a builder with {@link cpuMeanings}. Each sample accounts for the time until the next one.
+ * Adds a V8 profile to a builder with {@link cpuSampleTypes}. Each sample accounts for the time until the next one.
  *
  * Samples of {@link beginRecording} are dropped, because V8 injects one whenever any recording starts, regardless of
  * what the thread is doing. Their time goes to the previous sample, or to the next one at the start.
@@ -30,11 +30,11 @@ export function addCpuProfile(builder: ProfileBuilder, profile: Profiler.Profile
   const { nodes, samples = [], timeDeltas = [], startTime, endTime } = profile
   const stacks = stacksOf(builder, nodes)
   const idle = new Set(nodes.filter(isIdle).map(({ id }) => id))
-  const added = new Set(nodes.filter(isAdded).map(({ id }) => id))
+  const injected = new Set(nodes.filter(isInjected).map(({ id }) => id))
   const sums = new Map<number, { count: number; us: number }>()
   let timeUs = startTime
   const times = timeDeltas.map((delta) => (timeUs += delta))
-  const seen = samples.map((node, index) => ({ node, at: times[index]! })).filter(({ node }) => !added.has(node))
+  const seen = samples.map((node, index) => ({ node, at: times[index]! })).filter(({ node }) => !injected.has(node))
   for (const [index, { node, at }] of seen.entries()) {
     const from = index === 0 ? startTime : at
     // V8 can report samples out of order by a few microseconds.
@@ -74,6 +74,6 @@ function isIdle({ callFrame }: Profiler.ProfileNode): boolean {
   return callFrame.functionName === '(idle)' && callFrame.url === ''
 }
 
-function isAdded({ callFrame }: Profiler.ProfileNode): boolean {
+function isInjected({ callFrame }: Profiler.ProfileNode): boolean {
   return callFrame.functionName === beginRecording.name
 }

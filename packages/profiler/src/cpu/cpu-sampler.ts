@@ -44,7 +44,7 @@ export async function openCpuSampler(random: Random, frequencyHz: number): Promi
   const sampler = `stratakv ${random.uint32()}`
   const running = new Set<string>()
   const ended = new Map<string, Profiler.Profile>()
-  let begunCount = 0
+  let startedCount = 0
   session.on('Profiler.consoleProfileFinished', ({ params }) => {
     // Ignore profiles that other code started with console.profile.
     if (running.has(params.title ?? '')) ended.set(params.title!, params.profile)
@@ -61,7 +61,7 @@ export async function openCpuSampler(random: Random, frequencyHz: number): Promi
   }
   return {
     begin() {
-      const name = `${sampler} ${begunCount++}`
+      const name = `${sampler} ${startedCount++}`
       running.add(name)
       beginRecording(inspector.console, name)
       return { end: () => end(name) }

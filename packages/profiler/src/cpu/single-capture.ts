@@ -40,8 +40,8 @@ export async function recordCpu(
   const recorder = new WindowRecorder(sampler, frequencyHz, locate)
   try {
     for (let leftMs = durationMs; leftMs > 0; leftMs -= windowMs) {
-      await passed(clock, Math.min(leftMs, windowMs), signal)
-      if (leftMs > windowMs) recorder.turn()
+      await delay(clock, Math.min(leftMs, windowMs), signal)
+      if (leftMs > windowMs) recorder.rotate()
       recorder.add()
     }
   } finally {
@@ -51,7 +51,7 @@ export async function recordCpu(
 }
 
 /** Resolves after `delayMs`, or rejects with the abort reason of `signal`. */
-function passed(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {
+function delay(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     const stop = () => {
       timer.cancel()

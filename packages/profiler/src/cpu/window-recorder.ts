@@ -1,7 +1,7 @@
 import type { Profiler } from 'node:inspector'
 import type { Profile } from 'pprof-format'
 import { type LocateFrame, ProfileBuilder, type ProfileTimes } from '../stacks/profile-builder.ts'
-import { addCpuProfile, cpuMeanings } from './cpu-profile.ts'
+import { addCpuProfile, cpuSampleTypes } from './cpu-profile.ts'
 import type { CpuRecording, CpuSampler } from './cpu-sampler.ts'
 
 /**
@@ -29,7 +29,7 @@ export class WindowRecorder {
    * Stops the current window and starts the next. Call it every few seconds, and `add` somewhat later: both block the
    * thread, and other work can run in between.
    */
-  turn(): void {
+  rotate(): void {
     const window = this.#window
     // Start the new window first; otherwise the sampler would restart, which is slow.
     this.#window = this.#sampler.begin()
@@ -50,7 +50,7 @@ export class WindowRecorder {
     this.add()
     const builder = this.#builder
     this.#builder = this.#newBuilder()
-    return builder.parts(times, { of: cpuMeanings.at(-1)!, amount: 1e9 / this.#frequencyHz })
+    return builder.parts(times, { of: cpuSampleTypes.at(-1)!, amount: 1e9 / this.#frequencyHz })
   }
 
   /** Discards the windows finished since the last `take`. */
@@ -65,6 +65,6 @@ export class WindowRecorder {
   }
 
   #newBuilder(): ProfileBuilder {
-    return new ProfileBuilder(cpuMeanings, this.#locate)
+    return new ProfileBuilder(cpuSampleTypes, this.#locate)
   }
 }

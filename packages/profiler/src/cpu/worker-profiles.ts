@@ -3,7 +3,7 @@ import type { Profile } from 'pprof-format'
 import { type LocateFrame, nanosInMs, type ProfileTimes } from '../stacks/profile-builder.ts'
 import { decodeProfile } from '../stacks/profile-bytes.ts'
 import { ProfileMerge } from '../stacks/profile-merge.ts'
-import type { WorkerAnswer, WorkerOrder } from './worker-recorder.ts'
+import type { WorkerCommand, WorkerResponse } from './worker-recorder.ts'
 
 /**
  * The main-thread side of {@link profileThread}: sends commands to the profiled workers and buffers their profiles
@@ -26,11 +26,11 @@ export class WorkerProfiles {
   connect(name: string): MessagePort {
     const { port1: own, port2: workers } = new MessageChannel()
     const role = threadRole(name)
-    own.on('message', ({ profile }: WorkerAnswer) => void this.#arrived.push({ role, profile }))
+    own.on('message', ({ profile }: WorkerResponse) => void this.#arrived.push({ role, profile }))
     own.on('close', () => void this.#ports.delete(own))
     own.unref()
     this.#ports.add(own)
-    if (this.#isRecording) own.postMessage(this.#beginning)
+    if (this.#isRecording) own.postMessage(this.#beginCommand)
     return workers
   }
 
@@ -38,20 +38,20 @@ export class WorkerProfiles {
   begin(): void {
     if (this.#isRecording) return
     this.#isRecording = true
-    this.tell(this.#beginning)
+    this.broadcast(this.#beginCommand)
   }
 
   end(): void {
     this.#isRecording = false
-    this.tell({ do: 'end' })
+    this.broadcast({ do: 'end' })
   }
 
-  get #beginning(): WorkerOrder {
+  get #beginCommand(): WorkerCommand {
     return { do: 'begin', frequencyHz: this.#frequencyHz }
   }
 
-  tell(order: WorkerOrder): void {
-    for (const port of this.#ports) port.postMessage(order)
+  broadcast(command: WorkerCommand): void {
+    for (const port of this.#ports) port.postMessage(command)
   }
 
   /**
@@ -61,10 +61,10 @@ export class WorkerProfiles {
   async *collect(times: ProfileTimes): AsyncGenerator<{ readonly role: string; readonly parts: Iterable<Profile> }> {
     const arrived = this.#arrived
     this.#arrived = []
-    for (const role of new Set(arrived.map((answer) => answer.role))) {
+    for (const role of new Set(arrived.map((response) => response.role))) {
       const merge = new ProfileMerge(this.#locate)
-      for (const answer of arrived.filter((other) => other.role === role)) {
-        const profile = await decodeProfile(answer.profile)
+      for (const response of arrived.filter((other) => other.role === role)) {
+        const profile = await decodeProfile(response.profile)
         profile.timeNanos = BigInt(times.unixMs) * nanosInMs
         profile.durationNanos = times.durationMs * 1e6
         merge.add(profile)
@@ -82,7 +82,7 @@ export class WorkerProfiles {
  * Returns the role shared by threads of one pool: the name without its numeric suffix, as in TiKV. `flush-3` and
  * `flush_4` are both `flush`.
  */
-export function threadRole(name: string): string {
+function threadRole(name: string): string {
   const role = name
     .replace(/[^A-Za-z0-9]+/g, '-')
     .replace(/-?\d+$/, '')

@@ -7,7 +7,7 @@ import { WindowRecorder } from './window-recorder.ts'
  * A command from the main thread to a worker. The main thread drives the timing, so that all threads have the same
  * windows and a worker needs no timer, which would keep it alive.
  */
-export type WorkerOrder =
+export type WorkerCommand =
   | { readonly do: 'begin'; readonly frequencyHz: number }
   | { readonly do: 'rotate' }
   | { readonly do: 'take' }
@@ -18,7 +18,7 @@ export type WorkerOrder =
  * The response to `take`: an uncompressed profile.proto message without times. Its buffer is transferred to the main
  * thread.
  */
-export interface WorkerAnswer {
+export interface WorkerResponse {
   readonly profile: Uint8Array
 }
 
@@ -40,7 +40,7 @@ export function profileThread(port: MessagePort): void {
     if (recording === undefined) return
     const parts = recording.recorder.take({ unixMs: 0, durationMs: 0 })
     const profile = concatBytes(...Array.from(parts, (part) => part.encode()))
-    port.postMessage({ profile } satisfies WorkerAnswer, [profile.buffer as ArrayBuffer])
+    port.postMessage({ profile } satisfies WorkerResponse, [profile.buffer as ArrayBuffer])
   }
   const end = () => {
     recording?.recorder.end()
@@ -48,18 +48,18 @@ export function profileThread(port: MessagePort): void {
     recording?.sampler.close()
     recording = undefined
   }
-  const obey = async (order: WorkerOrder) => {
-    if (order.do === 'begin') await begin(order.frequencyHz)
-    else if (order.do === 'take') send()
-    else if (order.do === 'end') end()
-    else if (order.do === 'drop') recording?.recorder.drop()
+  const handle = async (command: WorkerCommand) => {
+    if (command.do === 'begin') await begin(command.frequencyHz)
+    else if (command.do === 'take') send()
+    else if (command.do === 'end') end()
+    else if (command.do === 'drop') recording?.recorder.drop()
     else {
-      recording?.recorder.turn()
+      recording?.recorder.rotate()
       recording?.recorder.add()
     }
   }
   // On failure the worker continues without profiling. If the inspector is missing, the main thread reports that.
-  port.on('message', (order: WorkerOrder) => void obey(order).catch(() => port.close()))
+  port.on('message', (command: WorkerCommand) => void handle(command).catch(() => port.close()))
   port.unref()
-  process.once('exit', () => void obey({ do: 'end' }).catch(() => {}))
+  process.once('exit', () => void handle({ do: 'end' }).catch(() => {}))
 }

@@ -2,7 +2,7 @@ import type { HeapProfiler, Session } from 'node:inspector'
 import { getHeapStatistics } from 'node:v8'
 import type { Profile } from 'pprof-format'
 import { frameOf } from '../call-frame.ts'
-import { type LocateFrame, ProfileBuilder, type StackId, type ValueMeaning } from '../stacks/profile-builder.ts'
+import { type LocateFrame, ProfileBuilder, type SampleType, type StackId } from '../stacks/profile-builder.ts'
 
 /** Samples live heap objects and records the stack that allocated each. */
 export interface HeapSampler {
@@ -10,7 +10,7 @@ export interface HeapSampler {
    * True if a capture pauses the thread for only about 3 ms. Otherwise it first forces a full GC, which can take much
    * longer.
    */
-  readonly isGentle: boolean
+  readonly isLowOverhead: boolean
   /**
    * Returns the live objects allocated since the sampler was opened, as profile parts for {@link encodeParts}.
    * @param unixMs the current time
@@ -30,11 +30,11 @@ const maxStackDepth = 64
  * @throws if Node has no inspector either
  */
 export async function openHeapSampler(locate: LocateFrame): Promise<HeapSampler> {
-  return (await openGentleSampler(locate)) ?? (await openInspectorSampler(locate))
+  return (await openPprofSampler(locate)) ?? (await openInspectorSampler(locate))
 }
 
-const spaceMeaning: ValueMeaning = { type: 'inuse_space', unit: 'bytes' }
-const objectsMeaning: ValueMeaning = { type: 'inuse_objects', unit: 'count' }
+const spaceType: SampleType = { type: 'inuse_space', unit: 'bytes' }
+const objectsType: SampleType = { type: 'inuse_objects', unit: 'count' }
 
 /** An allocating function, as V8 reports it to `@datadog/pprof`. */
 interface AllocationNode {
@@ -46,16 +46,16 @@ interface AllocationNode {
   readonly children: readonly AllocationNode[]
 }
 
-async function openGentleSampler(locate: LocateFrame): Promise<HeapSampler | undefined> {
+async function openPprofSampler(locate: LocateFrame): Promise<HeapSampler | undefined> {
   // The package is CommonJS, and fails to load if it has no binary for this platform.
   const module = await import('@datadog/pprof').catch(() => undefined)
   if (module === undefined) return undefined
   const { heap } = module.default ?? module
   heap.start(sampleBytes, maxStackDepth)
   return {
-    isGentle: true,
+    isLowOverhead: true,
     capture(unixMs) {
-      const builder = new ProfileBuilder([objectsMeaning, spaceMeaning], locate)
+      const builder = new ProfileBuilder([objectsType, spaceType], locate)
       const add = ({ name, scriptName, lineNumber = 0, allocations, children }: AllocationNode, caller: StackId) => {
         const frame = frameOf({ functionName: name ?? '', url: scriptName, lineNumber: lineNumber - 1 })
         const stack = builder.stack(caller, builder.frame(frame))
@@ -66,23 +66,23 @@ async function openGentleSampler(locate: LocateFrame): Promise<HeapSampler | und
       for (const child of (heap.v8Profile() as AllocationNode).children) add(child, 0)
       const external = builder.stack(0, builder.frame({ name: '(external)', file: '', line: 0 }))
       builder.add(external, [1, getHeapStatistics().external_memory])
-      return builder.parts({ unixMs, durationMs: 0 }, { of: spaceMeaning, amount: sampleBytes })
+      return builder.parts({ unixMs, durationMs: 0 }, { of: spaceType, amount: sampleBytes })
     },
     close: () => heap.stop(),
   }
 }
 
 /** @internal Exported for its test. */
-export async function openInspectorSampler(locate: LocateFrame): Promise<HeapSampler> {
+async function openInspectorSampler(locate: LocateFrame): Promise<HeapSampler> {
   const { Session } = await import('node:inspector')
   const session = new Session()
   session.connect()
   session.post('HeapProfiler.startSampling', { samplingInterval: sampleBytes, stackDepth: maxStackDepth })
   return {
-    isGentle: false,
+    isLowOverhead: false,
     capture(unixMs) {
       // The inspector does not report object counts.
-      const builder = new ProfileBuilder([spaceMeaning], locate)
+      const builder = new ProfileBuilder([spaceType], locate)
       const add = ({ callFrame, selfSize, children }: HeapProfiler.SamplingHeapProfileNode, caller: StackId) => {
         const stack = builder.stack(caller, builder.frame(frameOf(callFrame)))
         if (selfSize > 0) builder.add(stack, [selfSize])
@@ -90,7 +90,7 @@ export async function openInspectorSampler(locate: LocateFrame): Promise<HeapSam
       }
       // The head is `(root)`, which is on every stack and carries no information.
       for (const child of samplingProfile(session).head.children) add(child, 0)
-      return builder.parts({ unixMs, durationMs: 0 }, { of: spaceMeaning, amount: sampleBytes })
+      return builder.parts({ unixMs, durationMs: 0 }, { of: spaceType, amount: sampleBytes })
     },
     close: () => session.disconnect(),
   }
@@ -98,12 +98,12 @@ export async function openInspectorSampler(locate: LocateFrame): Promise<HeapSam
 
 /** Relies on the same-thread inspector responding synchronously. */
 function samplingProfile(session: Session): HeapProfiler.SamplingHeapProfile {
-  let answer: HeapProfiler.SamplingHeapProfile | undefined
+  let profile: HeapProfiler.SamplingHeapProfile | undefined
   let failure: Error | null = null
   session.post('HeapProfiler.getSamplingProfile', (error, result) => {
     failure = error
-    answer = result?.profile
+    profile = result?.profile
   })
-  if (answer === undefined) throw failure ?? new Error('the inspector returned no heap profile')
-  return answer
+  if (profile === undefined) throw failure ?? new Error('the inspector returned no heap profile')
+  return profile
 }

@@ -67,8 +67,8 @@ function callBox({ name, file, kind }: StackNode, percent: string, { left, top, 
   const maxLength = Math.floor((width - 4) / characterWidth)
   const shown = name.length <= maxLength ? name : `${name.slice(0, Math.max(0, maxLength - 1))}…`
   const text = maxLength < 3 ? '' : `<text x="${(left + 3).toFixed(1)}" y="${top + 13}">${escaped(shown)}</text>`
-  const place = `x="${left.toFixed(1)}" y="${top}" width="${width.toFixed(1)}" height="${rowHeight - 1}"`
-  return `<g><title>${escaped(about)}</title><rect ${place} fill="${colors[kind]}" rx="1"/>${text}</g>\n`
+  const position = `x="${left.toFixed(1)}" y="${top}" width="${width.toFixed(1)}" height="${rowHeight - 1}"`
+  return `<g><title>${escaped(about)}</title><rect ${position} fill="${colors[kind]}" rx="1"/>${text}</g>\n`
 }
 
 /** Functions can have any name. Characters that XML does not allow are replaced. */

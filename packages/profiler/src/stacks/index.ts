@@ -16,18 +16,18 @@ export {
   ProfileBuilder,
   type ProfilePeriod,
   type ProfileTimes,
+  type SampleType,
   type StackId,
-  type ValueMeaning,
 } from './profile-builder.ts'
 export { decodeProfile, encodeParts, encodeProfile } from './profile-bytes.ts'
+export { framesOf, mergeProfiles, ProfileMerge, timesOf } from './profile-merge.ts'
 export {
-  type ChoosableProfile,
   coveringProfiles,
   maxIntervals,
-  momentProfiles,
   type ProfileRange,
-} from './profile-choice.ts'
-export { framesOf, mergeProfiles, ProfileMerge, timesOf } from './profile-merge.ts'
+  type SelectableProfile,
+  snapshotProfiles,
+} from './profile-selection.ts'
 export {
   type Change,
   type ChangedFunction,

@@ -2,7 +2,7 @@ import { checkArgument, is } from '@stratakv/core'
 import { emptyTableToken, Profile, StringTable } from 'pprof-format'
 
 /** The type and unit of a sample value, such as `cpu` in `nanoseconds`. */
-export interface ValueMeaning {
+export interface SampleType {
   readonly type: string
   readonly unit: string
 }
@@ -34,12 +34,12 @@ interface Sample {
   readonly values: number[]
 }
 
-const valueMeaningCheck = is.having<ValueMeaning>({ type: is.string, unit: is.string })
-const meaningsCheck = is.arrayOf(valueMeaningCheck)
+const sampleTypeCheck = is.having<SampleType>({ type: is.string, unit: is.string })
+const sampleTypesCheck = is.arrayOf(sampleTypeCheck)
 
 /** Builds a pprof profile. Samples with the same stack and labels are merged by adding their values. */
 export class ProfileBuilder {
-  readonly #meanings: ValueMeaning[]
+  readonly #sampleTypes: SampleType[]
   readonly #strings = new StringTable()
   readonly #functions = new Map<string, number>()
   readonly #frames = new Map<string, number>()
@@ -52,19 +52,19 @@ export class ProfileBuilder {
   readonly #locate: LocateFrame
 
   /** @param sampleTypes the initial sample types; add more with {@link ProfileBuilder.sampleTypeIndex} */
-  constructor(meanings: readonly ValueMeaning[] = [], locate: LocateFrame = (frame) => frame) {
-    checkArgument('sampleTypes', meanings, meaningsCheck)
+  constructor(sampleTypes: readonly SampleType[] = [], locate: LocateFrame = (frame) => frame) {
+    checkArgument('sampleTypes', sampleTypes, sampleTypesCheck)
     checkArgument('locate', locate, is.function)
-    this.#meanings = [...meanings]
+    this.#sampleTypes = [...sampleTypes]
     this.#locate = locate
   }
 
   /**
    * Returns the index of a sample type among a sample's values. A new type is appended, and is 0 in earlier samples.
    */
-  meaning({ type, unit }: ValueMeaning): number {
-    const place = this.#meanings.findIndex((known) => known.type === type && known.unit === unit)
-    return place >= 0 ? place : this.#meanings.push({ type, unit }) - 1
+  sampleTypeIndex({ type, unit }: SampleType): number {
+    const index = this.#sampleTypes.findIndex((known) => known.type === type && known.unit === unit)
+    return index >= 0 ? index : this.#sampleTypes.push({ type, unit }) - 1
   }
 
   get isEmpty(): boolean {
@@ -136,7 +136,7 @@ export class ProfileBuilder {
     for (const samples of slices(this.#samples.values())) {
       const sample = samples.map(({ stack, labels, values }) => ({
         locationId: this.#framesOf(stack),
-        value: this.#meanings.map((_, place) => Math.round((values[place] ?? 0) / divisor)),
+        value: this.#sampleTypes.map((_, index) => Math.round((values[index] ?? 0) / divisor)),
         label: Object.entries(labels).map(([key, text]) => ({ key: strings.dedup(key), str: strings.dedup(text) })),
       }))
       yield partOf({ sample })
@@ -152,10 +152,10 @@ export class ProfileBuilder {
       })
       yield partOf({ function: numbered })
     }
-    const typeOf = ({ type, unit }: ValueMeaning) => ({ type: strings.dedup(type), unit: strings.dedup(unit) })
+    const typeOf = ({ type, unit }: SampleType) => ({ type: strings.dedup(type), unit: strings.dedup(unit) })
     // Comes last, because the other parts add strings.
     yield new Profile({
-      sampleType: this.#meanings.map(typeOf),
+      sampleType: this.#sampleTypes.map(typeOf),
       timeNanos: BigInt(Math.round(unixMs)) * nanosInMs,
       durationNanos: Math.round(durationMs * 1e6),
       periodType: typeOf(of),
@@ -194,7 +194,7 @@ export function* slices<T>(values: Iterable<T>): Generator<T[]> {
 
 /** The amount that one sample represents. */
 export interface ProfilePeriod {
-  readonly of: ValueMeaning
+  readonly of: SampleType
   readonly amount: number
 }
 

@@ -6,7 +6,7 @@ import { partOf, slices } from './profile-builder.ts'
 export async function decodeProfile(bytes: Uint8Array): Promise<Profile> {
   checkBytes('bytes', bytes)
   const isGzip = bytes[0] === 0x1f && bytes[1] === 0x8b
-  return Profile.decode(isGzip ? await through(new DecompressionStream('gzip'), [bytes]) : bytes)
+  return Profile.decode(isGzip ? await pipeThrough(new DecompressionStream('gzip'), [bytes]) : bytes)
 }
 
 /** Encodes a gzipped pprof profile.proto message, as read by `go tool pprof` and other tools. */
@@ -21,7 +21,7 @@ export async function encodeProfile(profile: Profile): Promise<Uint8Array> {
  */
 export async function encodeParts(parts: Iterable<Profile>): Promise<Uint8Array> {
   checkArgument('parts', parts, is.iterable)
-  return through(new CompressionStream('gzip'), encoded(parts))
+  return pipeThrough(new CompressionStream('gzip'), encoded(parts))
 }
 
 /** Protobuf messages can be concatenated: the decoder appends their repeated fields. */
@@ -40,7 +40,7 @@ function* partsOf({ sample, location, function: functions, ...rest }: Profile): 
  * Pipes chunks through a stream and collects the output. `Response` could collect it, but would make Node load its
  * whole HTTP client.
  */
-async function through(
+async function pipeThrough(
   { readable, writable }: CompressionStream | DecompressionStream,
   pieces: Iterable<Uint8Array>,
 ): Promise<Uint8Array> {

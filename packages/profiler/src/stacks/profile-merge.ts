@@ -7,7 +7,7 @@ import {
   nanosInMs,
   ProfileBuilder,
   type ProfileTimes,
-  type ValueMeaning,
+  type SampleType,
 } from './profile-builder.ts'
 
 type Numeric = number | bigint
@@ -32,7 +32,7 @@ export function mergeProfiles(profiles: Iterable<Profile>): Profile {
 export class ProfileMerge {
   readonly #builder: ProfileBuilder
   readonly #times: ProfileTimes[] = []
-  #period: { of: ValueMeaning; amount: number } | undefined
+  #period: { of: SampleType; amount: number } | undefined
 
   constructor(locate?: LocateFrame) {
     if (locate !== undefined) checkArgument('locate', locate, is.function)
@@ -42,14 +42,14 @@ export class ProfileMerge {
   add(profile: Profile): void {
     checkArgument('profile', profile, is.anyObject)
     const { strings } = profile.stringTable
-    const meaningOf = (given?: { readonly type: Numeric; readonly unit: Numeric }) => ({
+    const sampleTypeOf = (given?: { readonly type: Numeric; readonly unit: Numeric }) => ({
       type: strings[Number(given?.type ?? 0)]!,
       unit: strings[Number(given?.unit ?? 0)]!,
     })
     this.#times.push(timesOf(profile))
-    this.#period ??= { of: meaningOf(profile.periodType), amount: 0 }
+    this.#period ??= { of: sampleTypeOf(profile.periodType), amount: 0 }
     this.#period.amount = Math.max(this.#period.amount, Number(profile.period))
-    const places = profile.sampleType.map((type) => this.#builder.meaning(meaningOf(type)))
+    const typeIndexes = profile.sampleType.map((type) => this.#builder.sampleTypeIndex(sampleTypeOf(type)))
     const frames = new Map(
       Array.from(framesOf(profile), ([id, lines]) => [id, lines.map((frame) => this.#builder.frame(frame))]),
     )
@@ -58,8 +58,8 @@ export class ProfileMerge {
       for (const id of locationId.toReversed()) {
         for (const frame of frames.get(Number(id)) ?? []) stack = this.#builder.stack(stack, frame)
       }
-      const values: number[] = new Array(Math.max(...places) + 1).fill(0)
-      for (const [index, place] of places.entries()) values[place] = Number(value[index] ?? 0)
+      const values: number[] = new Array(Math.max(...typeIndexes) + 1).fill(0)
+      for (const [index, typeIndex] of typeIndexes.entries()) values[typeIndex] = Number(value[index] ?? 0)
       this.#builder.add(stack, values, labelsOf(label, strings))
     }
   }

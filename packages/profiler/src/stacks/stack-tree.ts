@@ -21,10 +21,10 @@ export interface StackTree {
   readonly sampleValue: number
 }
 
-interface GrowingNode extends CodeFunction {
+interface MutableNode extends CodeFunction {
   self: number
   total: number
-  readonly callees: Map<string, GrowingNode>
+  readonly callees: Map<string, MutableNode>
 }
 
 export const stackTreeCheck = is.having<StackTree>({ root: is.anyObject, sampleValue: is.anyNumber })
@@ -47,10 +47,10 @@ export function stackTree(profile: Profile, type: string, divisor = 1): StackTre
   checkArgument('type', type, is.string)
   checkArgument('divisor', divisor, is.anyNumber)
   const { strings } = profile.stringTable
-  const root: GrowingNode = { name: '', file: '', kind: 'native', self: 0, total: 0, callees: new Map() }
+  const root: MutableNode = { name: '', file: '', kind: 'native', self: 0, total: 0, callees: new Map() }
   const tree = { root, sampleValue: Number(profile.period) / divisor }
-  const place = profile.sampleType.findIndex((known) => strings[Number(known.type)] === type)
-  if (place < 0) return tree
+  const position = profile.sampleType.findIndex((known) => strings[Number(known.type)] === type)
+  if (position < 0) return tree
   const functions = new Map(
     Array.from(framesOf(profile), ([id, frames]) => [
       id,
@@ -61,7 +61,7 @@ export function stackTree(profile: Profile, type: string, divisor = 1): StackTre
     ]),
   )
   for (const { locationId, value: values } of profile.sample) {
-    const value = Number(values[place] ?? 0) / divisor
+    const value = Number(values[position] ?? 0) / divisor
     if (value === 0) continue
     let node = root
     node.total += value
@@ -91,8 +91,8 @@ export function collapsedStacks(tree: StackTree): string {
   const lines: string[] = []
   const visit = (node: StackNode, callers: string) => {
     for (const callee of node.callees.values()) {
-      const place = callee.file === '' ? '' : ` (${callee.file})`
-      const stack = `${callers}${callers === '' ? '' : ';'}${`${callee.name}${place}`.replaceAll(/[;\n]/g, ' ')}`
+      const position = callee.file === '' ? '' : ` (${callee.file})`
+      const stack = `${callers}${callers === '' ? '' : ';'}${`${callee.name}${position}`.replaceAll(/[;\n]/g, ' ')}`
       if (Math.round(callee.self) > 0) lines.push(`${stack} ${Math.round(callee.self)}\n`)
       visit(callee, stack)
     }

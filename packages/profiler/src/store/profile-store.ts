@@ -1,14 +1,14 @@
 import { type Clock, type FileSystem, type Instant, StrataError } from '@stratakv/core'
 import type { MergedQuery, ProfileEntry, ProfileQuery, Profiles } from '../profile.ts'
-import { expiredShelves, type RetentionLimits, type ShelfSize } from './retention.ts'
-import { Shelf, shelfPlace, shelfPlaceOf } from './shelf.ts'
-import { coveringEntries, mergedTime } from './stored-merge.ts'
+import { expiredSegments, type RetentionLimits, type SegmentInfo } from './retention.ts'
+import { parseSegmentName, Segment, segmentLocation } from './segment.ts'
+import { coveringEntries, mergeTimeRange } from './stored-merge.ts'
 
 export interface ProfileStoreDeps {
   readonly fileSystem: FileSystem
   readonly clock: Clock
   /** Called with the reason when profiles cannot be written, and with `undefined` on recovery. */
-  readonly onTrouble: (reason: string | undefined) => void
+  readonly onErrorChange: (reason: string | undefined) => void
 }
 
 export interface ProfileStoreOptions extends RetentionLimits {
@@ -26,48 +26,48 @@ const backOffMs = 5 * 60_000
 export class ProfileStore implements Profiles {
   readonly #deps: ProfileStoreDeps
   #options: ProfileStoreOptions
-  #shelves: Shelf[]
+  #segments: Segment[]
   /** Serializes writes. */
   #writing: Promise<void> = Promise.resolve()
-  #trouble: { readonly reason: string; readonly until: Instant } | undefined
+  #failure: { readonly reason: string; readonly until: Instant } | undefined
 
-  private constructor(deps: ProfileStoreDeps, options: ProfileStoreOptions, shelves: Shelf[]) {
+  private constructor(deps: ProfileStoreDeps, options: ProfileStoreOptions, segments: Segment[]) {
     this.#deps = deps
     this.#options = options
-    this.#shelves = shelves
+    this.#segments = segments
   }
 
   /** Loads the existing segments, and finishes deletions that a crash interrupted. @throws FileIoError */
   static async open(deps: ProfileStoreDeps, options: ProfileStoreOptions): Promise<ProfileStore> {
     const { fileSystem: fs } = deps
-    const shelves: Shelf[] = []
+    const segments: Segment[] = []
     for (const tier of ['recent', 'merged'] as const) {
       const directory = `${options.directory}/${tier}`
       await fs.createDirectory(directory)
       for (const { name } of await fs.list(directory)) {
-        const place = shelfPlaceOf(options.directory, tier, name)
-        if (place === undefined) continue
-        const shelf = await Shelf.open(fs, place)
-        if (shelf.entries.length > 0) shelves.push(shelf)
-        else await fs.removeDirectory(place.path)
+        const location = parseSegmentName(options.directory, tier, name)
+        if (location === undefined) continue
+        const segment = await Segment.open(fs, location)
+        if (segment.entries.length > 0) segments.push(segment)
+        else await fs.removeDirectory(location.path)
       }
     }
-    return new ProfileStore(deps, options, shelves)
+    return new ProfileStore(deps, options, segments)
   }
 
   /** Total size of all profiles on disk. */
   get byteCount(): number {
-    return this.#shelves.reduce((sum, { byteCount }) => sum + byteCount, 0)
+    return this.#segments.reduce((sum, { byteCount }) => sum + byteCount, 0)
   }
 
   /** Changes the limits. They are applied when the next profile is written. */
-  limit(limits: RetentionLimits): void {
+  setLimits(limits: RetentionLimits): void {
     this.#options = { ...this.#options, ...limits }
   }
 
   list({ from = 0, to = Number.POSITIVE_INFINITY, kind, thread }: ProfileQuery = {}): readonly ProfileEntry[] {
     const found: ProfileEntry[] = []
-    for (const { entries } of this.#shelves) {
+    for (const { entries } of this.#segments) {
       for (const { entry } of entries) {
         if (entry.unixMs < from || entry.unixMs >= to) continue
         if ((kind ?? entry.kind) === entry.kind && (thread ?? entry.thread) === entry.thread) found.push(entry)
@@ -76,17 +76,17 @@ export class ProfileStore implements Profiles {
     return found.sort((left, right) => right.unixMs - left.unixMs)
   }
 
-  async read(asked: Pick<ProfileEntry, 'kind' | 'thread' | 'unixMs' | 'durationMs'>): Promise<Uint8Array | undefined> {
-    for (const shelf of this.#shelves) {
-      const found = shelf.entries.findLast(
+  async read(wanted: Pick<ProfileEntry, 'kind' | 'thread' | 'unixMs' | 'durationMs'>): Promise<Uint8Array | undefined> {
+    for (const segment of this.#segments) {
+      const found = segment.entries.findLast(
         ({ entry: { kind, thread, unixMs, durationMs, state } }) =>
-          kind === asked.kind &&
-          thread === asked.thread &&
-          unixMs === asked.unixMs &&
-          durationMs === asked.durationMs &&
+          kind === wanted.kind &&
+          thread === wanted.thread &&
+          unixMs === wanted.unixMs &&
+          durationMs === wanted.durationMs &&
           state === 'finished',
       )
-      if (found !== undefined) return shelf.read(found)
+      if (found !== undefined) return segment.read(found)
     }
     return undefined
   }
@@ -96,7 +96,7 @@ export class ProfileStore implements Profiles {
   }
 
   merged(query: MergedQuery): Promise<Uint8Array | undefined> {
-    return mergedTime(this, query)
+    return mergeTimeRange(this, query)
   }
 
   /**
@@ -105,7 +105,7 @@ export class ProfileStore implements Profiles {
    *
    * @param data empty for an entry that is not `finished`
    */
-  put(entry: Omit<ProfileEntry, 'byteCount'>, data: Uint8Array, tier: ShelfSize['tier'] = 'recent'): Promise<void> {
+  put(entry: Omit<ProfileEntry, 'byteCount'>, data: Uint8Array, tier: SegmentInfo['tier'] = 'recent'): Promise<void> {
     const written = this.#writing.then(() => this.#put({ ...entry, byteCount: data.length }, data, tier))
     // Unexpected errors go to the caller and must not block later writes.
     this.#writing = written.catch(() => {})
@@ -117,40 +117,40 @@ export class ProfileStore implements Profiles {
     await this.#writing
   }
 
-  async #put(entry: ProfileEntry, data: Uint8Array, tier: ShelfSize['tier']): Promise<void> {
+  async #put(entry: ProfileEntry, data: Uint8Array, tier: SegmentInfo['tier']): Promise<void> {
     const { fileSystem: fs, clock } = this.#deps
-    const place = shelfPlace(this.#options.directory, tier, entry.unixMs)
-    const find = () => this.#shelves.find(({ path }) => path === place.path)
-    let reason = this.#trouble !== undefined && clock.now() < this.#trouble.until ? this.#trouble.reason : undefined
+    const location = segmentLocation(this.#options.directory, tier, entry.unixMs)
+    const find = () => this.#segments.find(({ path }) => path === location.path)
+    let reason = this.#failure !== undefined && clock.now() < this.#failure.until ? this.#failure.reason : undefined
     try {
-      reason ??= await this.#makeRoom()
+      reason ??= await this.#reclaimSpace()
       if (reason === undefined) {
-        await fs.createDirectory(place.path)
-        if (find() === undefined) this.#shelves.push(new Shelf(fs, place))
+        await fs.createDirectory(location.path)
+        if (find() === undefined) this.#segments.push(new Segment(fs, location))
         await find()!.add(entry, data)
-        if (this.#trouble !== undefined) this.#deps.onTrouble(undefined)
-        this.#trouble = undefined
+        if (this.#failure !== undefined) this.#deps.onErrorChange(undefined)
+        this.#failure = undefined
         return
       }
     } catch (error) {
       if (!(error instanceof StrataError)) throw error
       reason = error.message
     }
-    if (reason !== this.#trouble?.reason) this.#deps.onTrouble(reason)
-    if (this.#trouble === undefined || clock.now() >= this.#trouble.until) {
-      this.#trouble = { reason, until: clock.now() + backOffMs }
+    if (reason !== this.#failure?.reason) this.#deps.onErrorChange(reason)
+    if (this.#failure === undefined || clock.now() >= this.#failure.until) {
+      this.#failure = { reason, until: clock.now() + backOffMs }
     }
-    if (find() === undefined) this.#shelves.push(new Shelf(fs, place))
-    find()!.remember(entry.state === 'finished' ? { ...entry, state: 'failed', reason, byteCount: 0 } : entry)
+    if (find() === undefined) this.#segments.push(new Segment(fs, location))
+    find()!.addInMemory(entry.state === 'finished' ? { ...entry, state: 'failed', reason, byteCount: 0 } : entry)
   }
 
   /** Deletes expired segments. Returns a reason if there is still too little disk space. */
-  async #makeRoom(): Promise<string | undefined> {
+  async #reclaimSpace(): Promise<string | undefined> {
     const { fileSystem: fs, clock } = this.#deps
     const { directory, minFreeBytes } = this.#options
     const { availableBytes } = await fs.diskSpace(directory)
-    const expired = new Set(expiredShelves(this.#shelves, this.#options, clock.unixMs(), availableBytes))
-    this.#shelves = this.#shelves.filter((shelf) => !expired.has(shelf))
+    const expired = new Set(expiredSegments(this.#segments, this.#options, clock.unixMs(), availableBytes))
+    this.#segments = this.#segments.filter((segment) => !expired.has(segment))
     for (const { path } of expired) await fs.removeDirectory(path)
     if (availableBytes >= minFreeBytes) return undefined
     const { availableBytes: leftBytes } = await fs.diskSpace(directory)

@@ -1,5 +1,5 @@
 /** A segment: a directory with the profiles of one period. Segments are deleted as a whole. */
-export interface ShelfSize {
+export interface SegmentInfo {
   /** `recent`: all profiles of an hour. `merged`: one profile for each hour of a day. */
   readonly tier: 'recent' | 'merged'
   /** End of its period in Unix milliseconds. */
@@ -28,22 +28,23 @@ const mergedShare = 1 / 3
  * @param now Unix milliseconds
  * @param availableBytes free disk space
  */
-export function expiredShelves<S extends ShelfSize>(
-  shelves: readonly S[],
+export function expiredSegments<S extends SegmentInfo>(
+  segments: readonly S[],
   limits: RetentionLimits,
   now: number,
   availableBytes: number,
 ): S[] {
-  const oldestFirst = shelves.toSorted((left, right) => left.endMs - right.endMs)
+  const oldestFirst = segments.toSorted((left, right) => left.endMs - right.endMs)
   const maxAge = { recent: limits.maxRecentMs, merged: limits.maxMergedMs }
   const expired = new Set(oldestFirst.filter(({ tier, endMs }) => endMs <= now - maxAge[tier]))
-  const of = (tier: ShelfSize['tier']) => oldestFirst.filter((shelf) => shelf.tier === tier && !expired.has(shelf))
+  const of = (tier: SegmentInfo['tier']) =>
+    oldestFirst.filter((segment) => segment.tier === tier && !expired.has(segment))
   const bytesOf = (list: readonly S[]) => list.reduce((sum, { byteCount }) => sum + byteCount, 0)
 
   const expireUntil = (list: readonly S[], isEnough: () => boolean) => {
-    for (const shelf of list) {
+    for (const segment of list) {
       if (isEnough()) return
-      expired.add(shelf)
+      expired.add(segment)
     }
   }
   expireUntil(of('merged'), () => bytesOf(of('merged')) <= limits.maxBytes * mergedShare)
@@ -52,5 +53,5 @@ export function expiredShelves<S extends ShelfSize>(
     return keptBytes <= limits.maxBytes && availableBytes + bytesOf([...expired]) >= limits.minFreeBytes
   }
   expireUntil([...of('recent'), ...of('merged')], isWithinLimits)
-  return oldestFirst.filter((shelf) => expired.has(shelf))
+  return oldestFirst.filter((segment) => expired.has(segment))
 }

@@ -1,7 +1,7 @@
 import type { MergedQuery, ProfileEntry, Profiles } from '../profile.ts'
 import { decodeProfile, encodeParts } from '../stacks/profile-bytes.ts'
-import { coveringProfiles, momentProfiles } from '../stacks/profile-choice.ts'
 import { ProfileMerge } from '../stacks/profile-merge.ts'
+import { coveringProfiles, snapshotProfiles } from '../stacks/profile-selection.ts'
 
 /**
  * Merges stored profiles one at a time, yielding to the event loop while each is read and decompressed.
@@ -33,11 +33,11 @@ export function coveringEntries(
 ): readonly ProfileEntry[] {
   const entries = profiles.list({ from: Math.max(0, from - hourMs), to, kind, ...(thread && { thread }) })
   const range = { fromMs: from, toMs: to }
-  return kind === 'cpu' ? coveringProfiles(entries, range) : momentProfiles(entries, range)
+  return kind === 'cpu' ? coveringProfiles(entries, range) : snapshotProfiles(entries, range)
 }
 
 /** {@link Profiles.merged} for a store that can list and read profiles. */
-export async function mergedTime(
+export async function mergeTimeRange(
   profiles: Pick<Profiles, 'list' | 'read'>,
   query: MergedQuery,
 ): Promise<Uint8Array | undefined> {

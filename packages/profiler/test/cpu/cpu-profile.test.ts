@@ -1,6 +1,6 @@
 import type { Profiler } from 'node:inspector'
 import { expect, test } from 'vitest'
-import { addCpuProfile, cpuMeanings } from '../../src/cpu/cpu-profile.ts'
+import { addCpuProfile, cpuSampleTypes } from '../../src/cpu/cpu-profile.ts'
 import { beginRecording } from '../../src/cpu/cpu-sampler.ts'
 import { decodeProfile, functionTotals, ProfileBuilder, stackTree } from '../../src/stacks/index.ts'
 import { encodeParts } from '../../src/stacks/profile-bytes.ts'
@@ -15,9 +15,9 @@ async function wallOf(recorded: Partial<Profiler.Profile>): Promise<Record<strin
     { id: 3, callFrame: frame('work') },
     { id: 4, callFrame: frame('(idle)') },
   ]
-  const builder = new ProfileBuilder(cpuMeanings)
+  const builder = new ProfileBuilder(cpuSampleTypes)
   addCpuProfile(builder, { nodes, startTime: 1000, endTime: 1100, ...recorded })
-  const parts = builder.parts({ unixMs: 0, durationMs: 1 }, { of: cpuMeanings[2]!, amount: 1 })
+  const parts = builder.parts({ unixMs: 0, durationMs: 1 }, { of: cpuSampleTypes[2]!, amount: 1 })
   const tree = stackTree(await decodeProfile(await encodeParts(parts)), 'wall', 1000)
   return Object.fromEntries(functionTotals(tree).map(({ name, self }) => [name, self]))
 }

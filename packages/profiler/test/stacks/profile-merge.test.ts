@@ -20,8 +20,11 @@ interface Part {
   readonly labels?: Labels
 }
 
-function profileOf(parts: readonly Part[], { unixMs = 1000, durationMs = 10, meanings = [cpu] } = {}): Profile {
-  const builder = new ProfileBuilder(meanings)
+function profileOf(
+  parts: readonly Part[],
+  { unixMs = 1000, durationMs = 10, meanings: sampleTypes = [cpu] } = {},
+): Profile {
+  const builder = new ProfileBuilder(sampleTypes)
   for (const { stack, values, labels } of parts) {
     const id = stack.reduce((caller, name) => builder.stack(caller, builder.frame({ name, file: 'a.js', line: 3 })), 0)
     builder.add(id, values, labels)

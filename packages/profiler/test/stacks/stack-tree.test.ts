@@ -1,4 +1,4 @@
-import { below, fraction, seededRandom } from '@stratakv/core'
+import { randomBelow, randomFraction, seededRandom } from '@stratakv/core'
 import {
   changedFunctions,
   changedStacks,
@@ -43,8 +43,8 @@ function linesOf(node: StackNode, indent = ''): string[] {
 
 function randomStacks(seed: number): Record<string, number> {
   const random = seededRandom(seed)
-  const stack = () => Array.from({ length: 1 + below(random, 8) }, () => 'abcd'[below(random, 4)]).join(';')
-  return Object.fromEntries(Array.from({ length: 60 }, () => [stack(), Math.floor(fraction(random) * 1000)]))
+  const stack = () => Array.from({ length: 1 + randomBelow(random, 8) }, () => 'abcd'[randomBelow(random, 4)]).join(';')
+  return Object.fromEntries(Array.from({ length: 60 }, () => [stack(), Math.floor(randomFraction(random) * 1000)]))
 }
 
 const sumOf = (values: Iterable<number>) => Array.from(values).reduce((sum, value) => sum + value, 0)

@@ -46,14 +46,14 @@ describe('mergeOldestHour', () => {
     const fileSystem = createMemoryDisk({ random: seededRandom(1) })
     const clock = simulatedClock({ unixMs: start + 4 * hourMs })
     const limits = { maxRecentMs: 72 * hourMs, maxMergedMs: 720 * hourMs, maxBytes: MiB(10), minFreeBytes: 0 }
-    const onTrouble = (reason: string | undefined) => expect(reason).toBeUndefined()
-    const store = await ProfileStore.open({ fileSystem, clock, onTrouble }, { directory: '/profiles', ...limits })
-    const meaning = { type: 'cpu', unit: 'nanoseconds' }
+    const onErrorChange = (reason: string | undefined) => expect(reason).toBeUndefined()
+    const store = await ProfileStore.open({ fileSystem, clock, onErrorChange }, { directory: '/profiles', ...limits })
+    const sampleType = { type: 'cpu', unit: 'nanoseconds' }
     for (const [at, value] of [1, 2, 4].entries()) {
-      const builder = new ProfileBuilder([meaning])
+      const builder = new ProfileBuilder([sampleType])
       builder.add(builder.stack(0, builder.frame({ name: 'main', file: 'a.js', line: 1 })), [value])
       const times = { unixMs: start + at * minute, durationMs: minute }
-      const profile = builder.build(times, { of: meaning, amount: 1 })
+      const profile = builder.build(times, { of: sampleType, amount: 1 })
       await store.put({ ...cpu, ...times }, await encodeProfile(profile))
     }
     await store.put({ ...cpu, unixMs: start + hourMs }, Uint8Array.of(1))

@@ -18,9 +18,9 @@ const data = (length: number, seed = 1) => Uint8Array.from({ length }, (_, index
 
 async function storeOn(disk: MemoryDisk, changed: Partial<ProfileStoreOptions> = {}) {
   const clock = simulatedClock({ unixMs: start })
-  const troubles: (string | undefined)[] = []
-  const deps = { fileSystem: disk, clock, onTrouble: (reason: string | undefined) => void troubles.push(reason) }
-  return { clock, troubles, store: await ProfileStore.open(deps, { ...options, ...changed }) }
+  const failures: (string | undefined)[] = []
+  const deps = { fileSystem: disk, clock, onErrorChange: (reason: string | undefined) => void failures.push(reason) }
+  return { clock, failures, store: await ProfileStore.open(deps, { ...options, ...changed }) }
 }
 
 const newDisk = (capacityBytes = GiB(1)) => createMemoryDisk({ random: seededRandom(1) }, { capacityBytes })
@@ -73,28 +73,28 @@ describe('ProfileStore', () => {
 
   it('frees its space when the disk is nearly full, reports it once, and resumes when space is available', async () => {
     const disk = newDisk(MiB(4))
-    const { store, clock, troubles } = await storeOn(disk, { minFreeBytes: MiB(2) })
+    const { store, clock, failures } = await storeOn(disk, { minFreeBytes: MiB(2) })
     await store.put({ ...cpu, unixMs: start }, data(KiB(100)))
     const file = await disk.open('/data', 'create')
     await file.append([data(MiB(3))])
     for (const minute of [1, 2, 3]) await store.put({ ...cpu, unixMs: start + minute * 60_000 }, data(KiB(100)))
     const reason = 'not enough disk space for profiles: 1 MiB available, 2 MiB must stay free'
-    expect(troubles).toEqual([reason])
+    expect(failures).toEqual([reason])
     expect(store.list().map(({ state, reason, byteCount }) => ({ state, reason, byteCount }))).toEqual(
       Array(3).fill({ state: 'failed', reason, byteCount: 0 }),
     )
     await file.truncate(0)
     await clock.advance(6 * 60_000)
     await store.put({ ...cpu, unixMs: clock.unixMs() }, data(KiB(100)))
-    expect(troubles).toEqual([reason, undefined])
+    expect(failures).toEqual([reason, undefined])
     expect(store.list()[0]).toMatchObject({ state: 'finished' })
   })
 
   it('survives a full disk and backs off', async () => {
     const disk = newDisk(KiB(64))
-    const { store, clock, troubles } = await storeOn(disk)
+    const { store, clock, failures } = await storeOn(disk)
     await store.put({ ...cpu, unixMs: start }, data(KiB(100)))
-    expect(troubles).toEqual([new NoSpaceError('/profiles/recent/2026-12-23T03/data').message])
+    expect(failures).toEqual([new NoSpaceError('/profiles/recent/2026-12-23T03/data').message])
     await store.put({ ...cpu, unixMs: start + 1 }, data(10))
     expect(store.list().map(({ state }) => state)).toEqual(['failed', 'failed'])
     await clock.advance(6 * 60_000)
@@ -113,7 +113,7 @@ describe('ProfileStore', () => {
     }
     let readCount = 0
     for (const after of cuts) {
-      const { store: opened, troubles } = await storeOn(after)
+      const { store: opened, failures } = await storeOn(after)
       for (const entry of opened.list()) {
         const found = await opened.read(entry)
         if (found !== undefined) expect(found).toEqual(data(3000, (entry.unixMs - start) / 900_000))
@@ -121,7 +121,7 @@ describe('ProfileStore', () => {
       }
       await opened.put({ ...cpu, unixMs: start + 100 }, data(50))
       expect(await opened.read({ ...cpu, unixMs: start + 100 })).toEqual(data(50))
-      expect(troubles).toEqual([])
+      expect(failures).toEqual([])
     }
     expect(readCount).toBeGreaterThan(0)
   })

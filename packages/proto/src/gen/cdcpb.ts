@@ -13,7 +13,7 @@ export const ChangeDataRequest_KvAPI = {
   RawKV: 1,
   TxnKV: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type ChangeDataRequest_KvAPI = (typeof ChangeDataRequest_KvAPI)[keyof typeof ChangeDataRequest_KvAPI]
 
 export const Event_Row_OpType = {
@@ -21,7 +21,7 @@ export const Event_Row_OpType = {
   PUT: 1,
   DELETE: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type Event_Row_OpType = (typeof Event_Row_OpType)[keyof typeof Event_Row_OpType]
 
 export const Event_LogType = {
@@ -32,7 +32,7 @@ export const Event_LogType = {
   COMMITTED: 4,
   INITIALIZED: 5,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type Event_LogType = (typeof Event_LogType)[keyof typeof Event_LogType]
 
 export const ScanPriority = {
@@ -40,7 +40,7 @@ export const ScanPriority = {
   SCAN_PRIORITY_LOW: 1,
   SCAN_PRIORITY_HIGH: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type ScanPriority = (typeof ScanPriority)[keyof typeof ScanPriority]
 
 export interface ChangeDataRequest {

@@ -9,7 +9,7 @@ export const DeadlockRequestType = {
   CleanUpWaitFor: 1,
   CleanUp: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type DeadlockRequestType = (typeof DeadlockRequestType)[keyof typeof DeadlockRequestType]
 
 export interface DeadlockRequest {

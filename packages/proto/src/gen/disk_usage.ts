@@ -6,5 +6,5 @@ export const DiskUsage = {
   AlmostFull: 1,
   AlreadyFull: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type DiskUsage = (typeof DiskUsage)[keyof typeof DiskUsage]

@@ -12,7 +12,7 @@ export const EncryptionMethod = {
   AES256_CTR: 4,
   SM4_CTR: 5,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type EncryptionMethod = (typeof EncryptionMethod)[keyof typeof EncryptionMethod]
 
 export interface DataKey {

@@ -9,7 +9,7 @@ export const ConfChangeType = {
   RemoveNode: 1,
   AddLearnerNode: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type ConfChangeType = (typeof ConfChangeType)[keyof typeof ConfChangeType]
 
 export const ConfChangeTransition = {
@@ -17,7 +17,7 @@ export const ConfChangeTransition = {
   Implicit: 1,
   Explicit: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type ConfChangeTransition = (typeof ConfChangeTransition)[keyof typeof ConfChangeTransition]
 
 export const MessageType = {
@@ -41,7 +41,7 @@ export const MessageType = {
   MsgRequestPreVote: 17,
   MsgRequestPreVoteResponse: 18,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type MessageType = (typeof MessageType)[keyof typeof MessageType]
 
 export const EntryType = {
@@ -49,7 +49,7 @@ export const EntryType = {
   EntryConfChange: 1,
   EntryConfChangeV2: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type EntryType = (typeof EntryType)[keyof typeof EntryType]
 
 export interface ConfChange {

@@ -10,7 +10,7 @@ export const RangeRequest_SortOrder = {
   ASCEND: 1,
   DESCEND: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type RangeRequest_SortOrder = (typeof RangeRequest_SortOrder)[keyof typeof RangeRequest_SortOrder]
 
 export const RangeRequest_SortTarget = {
@@ -20,7 +20,7 @@ export const RangeRequest_SortTarget = {
   MOD: 3,
   VALUE: 4,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type RangeRequest_SortTarget = (typeof RangeRequest_SortTarget)[keyof typeof RangeRequest_SortTarget]
 
 export const Compare_CompareResult = {
@@ -29,7 +29,7 @@ export const Compare_CompareResult = {
   LESS: 2,
   NOT_EQUAL: 3,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type Compare_CompareResult = (typeof Compare_CompareResult)[keyof typeof Compare_CompareResult]
 
 export const Compare_CompareTarget = {
@@ -39,14 +39,14 @@ export const Compare_CompareTarget = {
   VALUE: 3,
   LEASE: 4,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type Compare_CompareTarget = (typeof Compare_CompareTarget)[keyof typeof Compare_CompareTarget]
 
 export const WatchCreateRequest_FilterType = {
   NOPUT: 0,
   NODELETE: 1,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type WatchCreateRequest_FilterType = (typeof WatchCreateRequest_FilterType)[keyof typeof WatchCreateRequest_FilterType]
 
 export const AlarmRequest_AlarmAction = {
@@ -54,7 +54,7 @@ export const AlarmRequest_AlarmAction = {
   ACTIVATE: 1,
   DEACTIVATE: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type AlarmRequest_AlarmAction = (typeof AlarmRequest_AlarmAction)[keyof typeof AlarmRequest_AlarmAction]
 
 export const AlarmType = {
@@ -62,7 +62,7 @@ export const AlarmType = {
   NOSPACE: 1,
   CORRUPT: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type AlarmType = (typeof AlarmType)[keyof typeof AlarmType]
 
 export interface RangeRequest {

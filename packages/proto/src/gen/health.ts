@@ -10,7 +10,7 @@ export const HealthCheckResponse_ServingStatus = {
   NOT_SERVING: 2,
   SERVICE_UNKNOWN: 3,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type HealthCheckResponse_ServingStatus = (typeof HealthCheckResponse_ServingStatus)[keyof typeof HealthCheckResponse_ServingStatus]
 
 export interface HealthCheckRequest {

@@ -12,7 +12,7 @@ export const KeyspaceState = {
   ARCHIVED: 2,
   TOMBSTONE: 3,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type KeyspaceState = (typeof KeyspaceState)[keyof typeof KeyspaceState]
 
 export interface GetAllKeyspacesRequest {

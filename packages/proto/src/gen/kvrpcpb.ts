@@ -19,7 +19,7 @@ export const WriteConflict_Reason = {
   LazyUniquenessCheck: 5,
   NotLockedKeyConflict: 6,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type WriteConflict_Reason = (typeof WriteConflict_Reason)[keyof typeof WriteConflict_Reason]
 
 export const LockUpgradeConflict_Reason = {
@@ -27,7 +27,7 @@ export const LockUpgradeConflict_Reason = {
   DuplicateInFlight: 1,
   SecondUpgrader: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type LockUpgradeConflict_Reason = (typeof LockUpgradeConflict_Reason)[keyof typeof LockUpgradeConflict_Reason]
 
 export const PrewriteRequest_PessimisticAction = {
@@ -35,7 +35,7 @@ export const PrewriteRequest_PessimisticAction = {
   DO_PESSIMISTIC_CHECK: 1,
   DO_CONSTRAINT_CHECK: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type PrewriteRequest_PessimisticAction = (typeof PrewriteRequest_PessimisticAction)[keyof typeof PrewriteRequest_PessimisticAction]
 
 export const CommandPri = {
@@ -43,7 +43,7 @@ export const CommandPri = {
   Low: 1,
   High: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type CommandPri = (typeof CommandPri)[keyof typeof CommandPri]
 
 export const IsolationLevel = {
@@ -51,7 +51,7 @@ export const IsolationLevel = {
   RC: 1,
   RCCheckTS: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type IsolationLevel = (typeof IsolationLevel)[keyof typeof IsolationLevel]
 
 export const DiskFullOpt = {
@@ -59,7 +59,7 @@ export const DiskFullOpt = {
   AllowedOnAlmostFull: 1,
   AllowedOnAlreadyFull: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type DiskFullOpt = (typeof DiskFullOpt)[keyof typeof DiskFullOpt]
 
 export const APIVersion = {
@@ -68,14 +68,14 @@ export const APIVersion = {
   V2: 2,
   V3: 3,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type APIVersion = (typeof APIVersion)[keyof typeof APIVersion]
 
 export const RequestOrigin = {
   RequestOriginUnknown: 0,
   RequestOriginTiDB: 1,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type RequestOrigin = (typeof RequestOrigin)[keyof typeof RequestOrigin]
 
 export const Op = {
@@ -89,7 +89,7 @@ export const Op = {
   SharedLock: 7,
   SharedPessimisticLock: 8,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type Op = (typeof Op)[keyof typeof Op]
 
 export const Assertion = {
@@ -97,7 +97,7 @@ export const Assertion = {
   Exist: 1,
   NotExist: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type Assertion = (typeof Assertion)[keyof typeof Assertion]
 
 export const Action = {
@@ -108,7 +108,7 @@ export const Action = {
   TTLExpirePessimisticRollback: 4,
   LockNotExistDoNothing: 5,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type Action = (typeof Action)[keyof typeof Action]
 
 export const CommitRole = {
@@ -116,7 +116,7 @@ export const CommitRole = {
   Primary: 1,
   Secondary: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type CommitRole = (typeof CommitRole)[keyof typeof CommitRole]
 
 export const AssertionLevel = {
@@ -124,14 +124,14 @@ export const AssertionLevel = {
   Fast: 1,
   Strict: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type AssertionLevel = (typeof AssertionLevel)[keyof typeof AssertionLevel]
 
 export const PessimisticLockWakeUpMode = {
   WakeUpModeNormal: 0,
   WakeUpModeForceLock: 1,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type PessimisticLockWakeUpMode = (typeof PessimisticLockWakeUpMode)[keyof typeof PessimisticLockWakeUpMode]
 
 export const PessimisticLockKeyResultType = {
@@ -139,20 +139,20 @@ export const PessimisticLockKeyResultType = {
   LockResultLockedWithConflict: 1,
   LockResultFailed: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type PessimisticLockKeyResultType = (typeof PessimisticLockKeyResultType)[keyof typeof PessimisticLockKeyResultType]
 
 export const ChecksumAlgorithm = {
   Crc64_Xor: 0,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type ChecksumAlgorithm = (typeof ChecksumAlgorithm)[keyof typeof ChecksumAlgorithm]
 
 export const ExtraOp = {
   Noop: 0,
   ReadOldValue: 1,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type ExtraOp = (typeof ExtraOp)[keyof typeof ExtraOp]
 
 export interface BatchGetRequest {

@@ -8,7 +8,7 @@ export const Event_EventType = {
   PUT: 0,
   DELETE: 1,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type Event_EventType = (typeof Event_EventType)[keyof typeof Event_EventType]
 
 export const ErrorType = {
@@ -16,7 +16,7 @@ export const ErrorType = {
   UNKNOWN: 1,
   DATA_COMPACTED: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type ErrorType = (typeof ErrorType)[keyof typeof ErrorType]
 
 export interface DeleteRequest {

@@ -11,7 +11,7 @@ export const PeerRole = {
   IncomingVoter: 2,
   DemotingVoter: 3,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type PeerRole = (typeof PeerRole)[keyof typeof PeerRole]
 
 export const StoreState = {
@@ -19,7 +19,7 @@ export const StoreState = {
   Offline: 1,
   Tombstone: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type StoreState = (typeof StoreState)[keyof typeof StoreState]
 
 export const NodeState = {
@@ -28,7 +28,7 @@ export const NodeState = {
   Removing: 2,
   Removed: 3,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type NodeState = (typeof NodeState)[keyof typeof NodeState]
 
 export interface BucketMeta {

@@ -24,7 +24,7 @@ export const ErrorType = {
   DATA_COMPACTED: 11,
   REGIONS_NOT_CONTAIN_ALL_KEY_RANGE: 12,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type ErrorType = (typeof ErrorType)[keyof typeof ErrorType]
 
 export const SplitReason = {
@@ -32,7 +32,7 @@ export const SplitReason = {
   SIZE: 1,
   LOAD: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type SplitReason = (typeof SplitReason)[keyof typeof SplitReason]
 
 export const ServiceMode = {
@@ -40,7 +40,7 @@ export const ServiceMode = {
   PD_SVC_MODE: 1,
   API_SVC_MODE: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type ServiceMode = (typeof ServiceMode)[keyof typeof ServiceMode]
 
 export const OperatorStatus = {
@@ -50,14 +50,14 @@ export const OperatorStatus = {
   REPLACE: 3,
   RUNNING: 4,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type OperatorStatus = (typeof OperatorStatus)[keyof typeof OperatorStatus]
 
 export const EventType = {
   PUT: 0,
   DELETE: 1,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type EventType = (typeof EventType)[keyof typeof EventType]
 
 export const CheckPolicy = {
@@ -65,14 +65,14 @@ export const CheckPolicy = {
   APPROXIMATE: 1,
   USEKEY: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type CheckPolicy = (typeof CheckPolicy)[keyof typeof CheckPolicy]
 
 export const ControlGrpcEvent = {
   PAUSE: 0,
   RESUME: 1,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type ControlGrpcEvent = (typeof ControlGrpcEvent)[keyof typeof ControlGrpcEvent]
 
 export const QueryKind = {
@@ -89,7 +89,7 @@ export const QueryKind = {
   Commit: 10,
   Rollback: 11,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type QueryKind = (typeof QueryKind)[keyof typeof QueryKind]
 
 export interface BatchScanRegionsRequest {

@@ -21,7 +21,7 @@ export const CmdType = {
   IngestSST: 8,
   ReadIndex: 9,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type CmdType = (typeof CmdType)[keyof typeof CmdType]
 
 export const AdminCmdType = {
@@ -42,7 +42,7 @@ export const AdminCmdType = {
   BatchSwitchWitness: 14,
   UpdateGcPeer: 15,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type AdminCmdType = (typeof AdminCmdType)[keyof typeof AdminCmdType]
 
 export const StatusCmdType = {
@@ -50,7 +50,7 @@ export const StatusCmdType = {
   RegionLeader: 1,
   RegionDetail: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type StatusCmdType = (typeof StatusCmdType)[keyof typeof StatusCmdType]
 
 export interface RaftCmdRequest {

@@ -16,7 +16,7 @@ export const PeerState = {
   Merging: 3,
   Unavailable: 4,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type PeerState = (typeof PeerState)[keyof typeof PeerState]
 
 export const ExtraMessageType = {
@@ -40,7 +40,7 @@ export const ExtraMessageType = {
   MsgPreLoadRegionRequest: 17,
   MsgPreLoadRegionResponse: 18,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type ExtraMessageType = (typeof ExtraMessageType)[keyof typeof ExtraMessageType]
 
 export type Done = Record<string, never>

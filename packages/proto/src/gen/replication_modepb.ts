@@ -9,14 +9,14 @@ export const RegionReplicationState = {
   SIMPLE_MAJORITY: 1,
   INTEGRITY_OVER_LABEL: 2,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type RegionReplicationState = (typeof RegionReplicationState)[keyof typeof RegionReplicationState]
 
 export const ReplicationMode = {
   MAJORITY: 0,
   DR_AUTO_SYNC: 1,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type ReplicationMode = (typeof ReplicationMode)[keyof typeof ReplicationMode]
 
 export const DRAutoSyncState = {
@@ -25,7 +25,7 @@ export const DRAutoSyncState = {
   ASYNC: 2,
   SYNC_RECOVER: 3,
 } as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type DRAutoSyncState = (typeof DRAutoSyncState)[keyof typeof DRAutoSyncState]
 
 export interface RegionReplicationStatus {

@@ -33,19 +33,27 @@ export interface BatchHeader {
 export function decodeBatchHeader(bytes: Uint8Array, at: number): BatchHeader | BatchFault {
   const available = bytes.length - at
   if (available < batchHeaderBytes) {
-    return { fault: 'short', offset: Math.max(available, 0), detail: `truncated batch header: ${available} of 16 bytes` }
+    return {
+      fault: 'short',
+      offset: Math.max(available, 0),
+      detail: `truncated batch header: ${available} of 16 bytes`,
+    }
   }
-  const totalBytes = number56(bytes, at)
+  const totalBytes = readUint56(bytes, at)
   const type = bytes[at + 7]!
   if (type > 1) return { fault: 'compression', offset: 7, detail: `unknown compression type ${type}` }
   if (!(totalBytes >= batchHeaderBytes + minFooterBytes && totalBytes <= Number.MAX_SAFE_INTEGER)) {
     return { fault: 'length', offset: 0, detail: `invalid batch length ${totalBytes}` }
   }
-  const footerOffset = bytes[at + 8]! * 2 ** 56 + number56(bytes, at + 9)
+  const footerOffset = bytes[at + 8]! * 2 ** 56 + readUint56(bytes, at + 9)
   const entriesBytes = footerOffset - batchHeaderBytes
-  const isPossible = entriesBytes === 0 || entriesBytes > batchChecksumBytes
-  if (!(isPossible && footerOffset >= batchHeaderBytes && footerOffset <= totalBytes - minFooterBytes)) {
-    return { fault: 'footer-offset', offset: 8, detail: `invalid footer offset ${footerOffset} in a batch of ${totalBytes} bytes` }
+  const isPlausible = entriesBytes === 0 || entriesBytes > batchChecksumBytes
+  if (!(isPlausible && footerOffset >= batchHeaderBytes && footerOffset <= totalBytes - minFooterBytes)) {
+    return {
+      fault: 'footer-offset',
+      offset: 8,
+      detail: `invalid footer offset ${footerOffset} in a batch of ${totalBytes} bytes`,
+    }
   }
   const compression = type === compressionTypes.lz4 ? 'lz4' : 'none'
   return {
@@ -60,7 +68,7 @@ export function decodeBatchHeader(bytes: Uint8Array, at: number): BatchHeader | 
 }
 
 /** Reads seven bytes, big-endian. Values above 2^53 are rounded. */
-function number56(bytes: Uint8Array, at: number): number {
+function readUint56(bytes: Uint8Array, at: number): number {
   const high = (bytes[at]! << 16) | (bytes[at + 1]! << 8) | bytes[at + 2]!
   const low = ((bytes[at + 3]! << 24) | (bytes[at + 4]! << 16) | (bytes[at + 5]! << 8) | bytes[at + 6]!) >>> 0
   return high * 2 ** 32 + low

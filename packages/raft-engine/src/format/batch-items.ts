@@ -1,12 +1,11 @@
-import type { LogIndex, RegionId } from '@stratakv/core'
+import { type LogIndex, maxVarintBytes, putVarint, type RegionId } from '@stratakv/core'
 import { commandTypes, itemTypes, keyOperations } from './log-items.ts'
-import { maxVarintBytes, putVarint } from './varint.ts'
 
 const minBytes = 4096
 /** Buffers up to this size are reused for the next batch. */
-const bytesKept = 1024 * 1024
+const maxRetainedBytes = 1024 * 1024
 /** Maximum size of an item's header: region id, type and two varints. */
-const maxItemHeadBytes = 3 * maxVarintBytes + 2
+const maxItemHeaderBytes = 3 * maxVarintBytes + 2
 
 /** The encoded items of a batch that is being assembled. In the batch they follow the entries. */
 export class BatchItems {
@@ -23,7 +22,7 @@ export class BatchItems {
   }
 
   clear(): void {
-    if (this.#bytes.length > bytesKept) this.#bytes = new Uint8Array(minBytes)
+    if (this.#bytes.length > maxRetainedBytes) this.#bytes = new Uint8Array(minBytes)
     this.#length = 0
     this.#count = 0
   }
@@ -36,7 +35,7 @@ export class BatchItems {
    * Upper bound on the size of an item with `count` entries. End offsets are below 2^31, so each needs at most 5 bytes.
    */
   static maxEntriesBytes(count: number): number {
-    return maxItemHeadBytes + 5 * count
+    return maxItemHeaderBytes + 5 * count
   }
 
   /** `begin` is the offset of the first payload in the batch's uncompressed entries. */
@@ -54,21 +53,21 @@ export class BatchItems {
   }
 
   addClean(regionId: RegionId): void {
-    const bytes = this.#reserve(maxItemHeadBytes)
+    const bytes = this.#reserve(maxItemHeaderBytes)
     const at = this.#start(bytes, regionId, itemTypes.command)
     bytes[at] = commandTypes.clean
     this.#finish(at + 1)
   }
 
   addCompact(regionId: RegionId, index: LogIndex): void {
-    const bytes = this.#reserve(maxItemHeadBytes)
+    const bytes = this.#reserve(maxItemHeaderBytes)
     const at = this.#start(bytes, regionId, itemTypes.command)
     bytes[at] = commandTypes.compact
     this.#finish(putVarint(bytes, at + 1, index))
   }
 
   static maxKeyValueBytes(key: Uint8Array, value: Uint8Array | undefined): number {
-    return maxItemHeadBytes + key.length + (value === undefined ? 0 : value.length)
+    return maxItemHeaderBytes + key.length + (value === undefined ? 0 : value.length)
   }
 
   /** Adds a put, or a delete if `value` is undefined. */

@@ -1,14 +1,21 @@
-import { type Checksum, CompressedBlockError, type Compressor, emptyBytes } from '@stratakv/core'
+import {
+  type Checksum,
+  CompressedBlockError,
+  type Compressor,
+  emptyBytes,
+  VarintCursor,
+  varintOverflow,
+  varintUnsafe,
+} from '@stratakv/core'
 import type { BatchFault, BatchFaultKind } from './batch-fault.ts'
 import { type BatchCompression, batchChecksumBytes, maxBatchEntriesBytes } from './batch-header.ts'
 import { commandTypes, itemTypes, keyOperations, type LogItemVisitor } from './log-items.ts'
-import { VarintCursor, varintOverflow, varintUnsafe } from './varint.ts'
 
 /** Size of the uncompressed-length prefix of an LZ4 block. */
 const rawLengthBytes = 4
 const minEndsCount = 64
 /** The array of entry end offsets is reused for the next batch only up to this length. */
-const endsCountKept = 1 << 16
+const maxRetainedEnds = 1 << 16
 
 /** Reads the items of one batch at a time. */
 export class BatchReader {
@@ -38,13 +45,14 @@ export class BatchReader {
     visitor: LogItemVisitor,
   ): BatchFault | undefined {
     const itemsEnd = footer.length - batchChecksumBytes
-    if (itemsEnd < 1) return { fault: 'short', offset: footer.length, detail: `truncated footer of ${footer.length} bytes` }
+    if (itemsEnd < 1)
+      return { fault: 'short', offset: footer.length, detail: `truncated footer of ${footer.length} bytes` }
     const stored = u32(footer, itemsEnd)
     const computed = (this.#checksum.crc32(footer.subarray(0, itemsEnd)) ^ signature) >>> 0
     if (stored !== computed) return checksumFault('items', itemsEnd, stored, computed)
     const fault = this.#walk(footer, itemsEnd, maxEntriesBytes, undefined)
     if (fault === undefined) this.#walk(footer, itemsEnd, maxEntriesBytes, visitor)
-    if (this.#ends.length > endsCountKept) this.#ends = new Uint32Array(minEndsCount)
+    if (this.#ends.length > maxRetainedEnds) this.#ends = new Uint32Array(minEndsCount)
     // Do not keep a reference to the footer.
     this.#cursor.reset(emptyBytes, 0, 0)
     return fault
@@ -180,9 +188,9 @@ export class BatchReader {
     return cursor.at < cursor.end ? cursor.bytes[cursor.at++]! : -1
   }
 
-  #badVarint(answer: number, whenUnsafe: BatchFaultKind, what: string): BatchFault {
-    if (answer === varintOverflow) return this.#fault('varint', `${what} exceeds 64 bits`)
-    if (answer === varintUnsafe) return this.#fault(whenUnsafe, `${what} exceeds 2^53 - 1`)
+  #badVarint(result: number, whenUnsafe: BatchFaultKind, what: string): BatchFault {
+    if (result === varintOverflow) return this.#fault('varint', `${what} exceeds 64 bits`)
+    if (result === varintUnsafe) return this.#fault(whenUnsafe, `${what} exceeds 2^53 - 1`)
     return this.#short(what)
   }
 
@@ -206,7 +214,8 @@ export function readEntriesBlock(
   compressor: Pick<Compressor, 'decompress'>,
 ): Uint8Array | BatchFault {
   const end = stored.length - batchChecksumBytes
-  if (end < 1) return { fault: 'short', offset: stored.length, detail: `truncated entries block of ${stored.length} bytes` }
+  if (end < 1)
+    return { fault: 'short', offset: stored.length, detail: `truncated entries block of ${stored.length} bytes` }
   const block = stored.subarray(0, end)
   const expected = u32(stored, end)
   const computed = checksum.crc32(block)
@@ -231,5 +240,9 @@ function u32(bytes: Uint8Array, at: number): number {
 
 function checksumFault(what: string, offset: number, stored: number, computed: number): BatchFault {
   const hex = (value: number) => value.toString(16).padStart(8, '0')
-  return { fault: 'checksum', offset, detail: `checksum mismatch in the ${what}: stored ${hex(stored)}, computed ${hex(computed)}` }
+  return {
+    fault: 'checksum',
+    offset,
+    detail: `checksum mismatch in the ${what}: stored ${hex(stored)}, computed ${hex(computed)}`,
+  }
 }

@@ -3,6 +3,8 @@ import {
   type Checksum,
   type LogIndex,
   maxCompressorRawBytes,
+  maxVarintBytes,
+  putVarint,
   RaftLogBatchTooLargeError,
   type RegionId,
 } from '@stratakv/core'
@@ -16,12 +18,11 @@ import {
 } from './batch-header.ts'
 import { BatchItems } from './batch-items.ts'
 import type { FormatVersion } from './file-header.ts'
-import { maxVarintBytes, putVarint } from './varint.ts'
 
 /** Memory grows in steps of this size, because each step detaches all views of it. */
 const growthBytes = 1024 * 1024
 /** `reset` releases the memory if it has grown beyond this size. */
-const memoryBytesKept = 8 * 1024 * 1024
+const maxRetainedMemoryBytes = 8 * 1024 * 1024
 /**
  * At or above this size a native checksum may be faster. Below it the WASM kernel wins, because the bytes are already
  * in WASM memory.
@@ -217,14 +218,17 @@ export class LogBatchWriter {
 
   /** Returns a view of sealed batches for writing to a file. It is detached if a later `add` grows the memory. */
   bytes(offset: number, lengthBytes: number): Uint8Array {
-    assert(offset >= this.#kernels.arenaStart && offset + lengthBytes <= this.#begin, 'range must be within the sealed batches')
+    assert(
+      offset >= this.#kernels.arenaStart && offset + lengthBytes <= this.#begin,
+      'range must be within the sealed batches',
+    )
     return this.#kernels.view().subarray(offset, offset + lengthBytes)
   }
 
   /** Discards all batches, sealed or not, and releases the memory if it exceeds 8 MiB. Invalidates all views. */
   reset(): void {
     // WASM memory cannot shrink, so the instance is replaced.
-    if (this.memoryBytes > memoryBytesKept) this.#kernels = this.#deps.createKernels()
+    if (this.memoryBytes > maxRetainedMemoryBytes) this.#kernels = this.#deps.createKernels()
     this.#begin = this.#kernels.arenaStart
     this.#items.clear()
     this.#entriesBytes = 0

@@ -22,12 +22,12 @@ export const logQueueCheck = is.keyOf<LogQueue>({ append: true, rewrite: true })
 export function logFileName(queue: LogQueue, seq: number): string {
   checkArgument('queue', queue, logQueueCheck)
   checkArgument('seq', seq, is.anyNumber)
-  return nameOf(queue, seq)
+  return formatName(queue, seq)
 }
 
 export function reservedFileName(seq: number): string {
   checkArgument('seq', seq, is.anyNumber)
-  return nameOf('reserved', seq)
+  return formatName('reserved', seq)
 }
 
 /**
@@ -44,7 +44,7 @@ export function parseFileName(name: string): LogFileName | undefined {
   return { kind: kinds[match[2] as keyof typeof kinds], seq }
 }
 
-function nameOf(kind: keyof typeof suffixes, seq: number): string {
+function formatName(kind: keyof typeof suffixes, seq: number): string {
   assert(Number.isSafeInteger(seq) && seq > 0, 'file sequence must be a positive safe integer')
   return `${String(seq).padStart(seqDigits, '0')}${suffixes[kind]}`
 }

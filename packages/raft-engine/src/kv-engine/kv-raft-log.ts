@@ -32,7 +32,7 @@ import {
 } from '@stratakv/core'
 import { entryKey, entryKeyBytes, raftKeysEnd, raftKeysStart } from './raft-keys.ts'
 import { finishDrop, recoverRegions } from './recovery.ts'
-import { entryCountOf, type RegionLog } from './region-log.ts'
+import { countEntries, type RegionLog } from './region-log.ts'
 import { WritePlan } from './write-plan.ts'
 
 /** A write group accepts no more writes once it reaches this size. */
@@ -83,7 +83,7 @@ export async function openKvRaftLog(deps: KvRaftLogDeps, options: KvRaftLogOptio
   return new KvRaftLog(engine, { name, maxInlineDropCount }, regions, usedBytes)
 }
 
-interface WaitingWrite {
+interface PendingWrite {
   readonly changes: readonly RaftLogChange[]
   readonly sync: boolean
   resolve(writtenBytes: number): void
@@ -96,10 +96,10 @@ class KvRaftLog implements RaftLogEngine {
   readonly #options: Required<KvRaftLogOptions>
   readonly #regions: Map<RegionId, RegionLog>
   /** Writes queued for the next group. The queue is unbounded here: each caller awaits its own promise. */
-  readonly #waiting: WaitingWrite[] = []
+  readonly #waiting: PendingWrite[] = []
   #running: Promise<void> | undefined
   /** Readers use this snapshot while a write that overwrites data is in flight. */
-  #past: SharedSnapshot | undefined
+  #readSnapshot: SharedSnapshot | undefined
   /** The size that the engine last reported, plus what was written since. */
   #usedBytes: number
   #purging = false
@@ -166,7 +166,7 @@ class KvRaftLog implements RaftLogEngine {
     this.#checkOpen()
     const log = this.#regions.get(regionId)
     if (log === undefined || index < log.firstIndex || index >= log.endIndex) return undefined
-    return chain(this.#read(this.#past?.reader ?? this.#engine, regionId, index, 1), ([payload]) => payload)
+    return chain(this.#read(this.#readSnapshot?.reader ?? this.#engine, regionId, index, 1), ([payload]) => payload)
   }
 
   entries(
@@ -183,12 +183,12 @@ class KvRaftLog implements RaftLogEngine {
     this.#checkOpen()
     if (from >= to) return []
     const log = this.#regions.get(regionId)
-    if (log === undefined || entryCountOf(log) === 0) throw new RaftLogUnavailableError(regionId, from, undefined)
+    if (log === undefined || countEntries(log) === 0) throw new RaftLogUnavailableError(regionId, from, undefined)
     if (from < log.firstIndex) throw new RaftLogCompactedError(regionId, from, log.firstIndex)
     if (to > log.endIndex) throw new RaftLogUnavailableError(regionId, log.endIndex, log.endIndex - 1)
     const readCount = maxBytes === undefined ? maxReadCount : limitedReadCount
     if (to - from > readCount) return this.#readParts(regionId, from, to, readCount, maxBytes)
-    const payloads = this.#read(this.#past?.reader ?? this.#engine, regionId, from, to - from)
+    const payloads = this.#read(this.#readSnapshot?.reader ?? this.#engine, regionId, from, to - from)
     return maxBytes === undefined ? payloads : chain(payloads, (all) => all.slice(0, fittingCount(all, maxBytes)))
   }
 
@@ -196,14 +196,14 @@ class KvRaftLog implements RaftLogEngine {
     checkArgument('regionId', regionId, is.unsigned)
     this.#checkOpen()
     const log = this.#regions.get(regionId)
-    return entryCountOf(log) === 0 ? undefined : log!.firstIndex
+    return countEntries(log) === 0 ? undefined : log!.firstIndex
   }
 
   lastIndex(regionId: RegionId): LogIndex | undefined {
     checkArgument('regionId', regionId, is.unsigned)
     this.#checkOpen()
     const log = this.#regions.get(regionId)
-    return entryCountOf(log) === 0 ? undefined : log!.endIndex - 1
+    return countEntries(log) === 0 ? undefined : log!.endIndex - 1
   }
 
   regions(): RegionId[] {
@@ -223,7 +223,7 @@ class KvRaftLog implements RaftLogEngine {
     } catch (error) {
       // If the log was closed in the meantime, the caller gets a ClosedError as from any other call.
       this.#checkOpen()
-      throw this.#translated(error)
+      throw this.#translateError(error)
     } finally {
       this.#purging = false
     }
@@ -234,7 +234,7 @@ class KvRaftLog implements RaftLogEngine {
   #minLiveBytes(): number {
     let total = 0
     for (const log of this.#regions.values()) {
-      total += entryCountOf(log) * entryKeyBytes
+      total += countEntries(log) * entryKeyBytes
       for (const [key, value] of log.values.values()) total += key.length + value.length
     }
     return total
@@ -255,7 +255,7 @@ class KvRaftLog implements RaftLogEngine {
     try {
       if (this.#poison === undefined && this.supports.durable) await this.#engine.syncWal()
     } finally {
-      this.#past?.release()
+      this.#readSnapshot?.release()
       await this.#engine.close()
     }
   }
@@ -267,7 +267,7 @@ class KvRaftLog implements RaftLogEngine {
 
   async #writeGroup(): Promise<void> {
     const plan = new WritePlan(this.#regions, this.#options.maxInlineDropCount)
-    const group: (WaitingWrite & { readonly writtenBytes: number })[] = []
+    const group: (PendingWrite & { readonly writtenBytes: number })[] = []
     while (this.#waiting.length > 0 && plan.byteCount < maxGroupBytes) {
       const write = this.#waiting.shift()!
       try {
@@ -279,12 +279,12 @@ class KvRaftLog implements RaftLogEngine {
     }
     if (group.length === 0) return
     try {
-      if (plan.disturbsReaders) this.#past = new SharedSnapshot(this.#engine)
+      if (plan.needsReadSnapshot) this.#readSnapshot = new SharedSnapshot(this.#engine)
       await this.#engine.write(plan.changes, { sync: group.some(({ sync }) => sync) })
     } catch (error) {
       // Keep `#readSnapshot` so that readers see the old state: it is unknown how much of the batch was applied.
       this.#poison = error
-      for (const { reject } of group) reject(this.#translated(error))
+      for (const { reject } of group) reject(this.#translateError(error))
       return
     }
     for (const [regionId, log] of plan.logs()) {
@@ -292,8 +292,8 @@ class KvRaftLog implements RaftLogEngine {
       else this.#regions.set(regionId, log)
     }
     this.#usedBytes += plan.byteCount
-    this.#past?.release()
-    this.#past = undefined
+    this.#readSnapshot?.release()
+    this.#readSnapshot = undefined
     for (const { resolve, writtenBytes } of group) resolve(writtenBytes)
     try {
       for (const [regionId, { from, to }] of plan.drops()) await finishDrop(this.#engine, regionId, from, to)
@@ -311,17 +311,17 @@ class KvRaftLog implements RaftLogEngine {
     firstCount: number,
     maxBytes = Number.POSITIVE_INFINITY,
   ): Promise<readonly Uint8Array[]> {
-    const shared = this.#past ?? new SharedSnapshot(this.#engine)
-    if (shared === this.#past) shared.acquire()
+    const shared = this.#readSnapshot ?? new SharedSnapshot(this.#engine)
+    if (shared === this.#readSnapshot) shared.acquire()
     try {
       const payloads: Uint8Array[] = []
-      let leftBytes = maxBytes
+      let remainingBytes = maxBytes
       for (let at = from, count = firstCount; at < to; count = Math.min(count * 4, maxReadCount)) {
         const part = await this.#read(shared.reader, regionId, at, Math.min(count, to - at))
-        const fitting = fittingCount(part, leftBytes, { takesFirst: at === from })
+        const fitting = fittingCount(part, remainingBytes, { includeFirst: at === from })
         for (let index = 0; index < fitting; index++) {
           payloads.push(part[index]!)
-          leftBytes -= part[index]!.length
+          remainingBytes -= part[index]!.length
         }
         if (fitting < part.length) break
         at += part.length
@@ -347,15 +347,15 @@ class KvRaftLog implements RaftLogEngine {
       const payloads = reader.getMany('raft', keys)
       if (!(payloads instanceof Promise)) return check(payloads)
       return payloads.then(check, (error: unknown) => {
-        throw this.#translated(error)
+        throw this.#translateError(error)
       })
     } catch (error) {
-      throw this.#translated(error)
+      throw this.#translateError(error)
     }
   }
 
   /** Translates a `KvEngine` error into a `RaftLogEngine` error. */
-  #translated(error: unknown): unknown {
+  #translateError(error: unknown): unknown {
     if (error instanceof EngineCorruptionError) {
       return new RaftLogCorruptionError(error.path, undefined, error.message, { cause: error })
     }
@@ -371,7 +371,7 @@ class KvRaftLog implements RaftLogEngine {
 class SharedSnapshot {
   readonly reader: EngineReader
   readonly #release: () => void
-  #userCount = 1
+  #refCount = 1
 
   constructor(engine: KvEngine) {
     const snapshot = engine.snapshot()
@@ -380,12 +380,12 @@ class SharedSnapshot {
   }
 
   acquire(): void {
-    this.#userCount++
+    this.#refCount++
   }
 
   release(): void {
-    this.#userCount--
-    if (this.#userCount === 0) this.#release()
+    this.#refCount--
+    if (this.#refCount === 0) this.#release()
   }
 }
 
@@ -395,12 +395,12 @@ class SharedSnapshot {
 function fittingCount(
   payloads: readonly Uint8Array[],
   maxBytes: number,
-  { takesFirst }: { readonly takesFirst: boolean } = { takesFirst: true },
+  { includeFirst }: { readonly includeFirst: boolean } = { includeFirst: true },
 ): number {
   let takenBytes = 0
   const stop = payloads.findIndex((payload, at) => {
     takenBytes += payload.length
-    return takenBytes > maxBytes && !(takesFirst && at === 0)
+    return takenBytes > maxBytes && !(includeFirst && at === 0)
   })
   return stop < 0 ? payloads.length : stop
 }

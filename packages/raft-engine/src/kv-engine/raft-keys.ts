@@ -95,17 +95,17 @@ function regionKey(regionId: RegionId, suffix: number, lengthBytes: number): Uin
 }
 
 /** Big-endian, so that keys sort like their numbers. Written in two halves, because a `bigint` is ten times slower. */
-function putUint64(into: Uint8Array, at: number, value: number): void {
+function putUint64(target: Uint8Array, at: number, value: number): void {
   assert(Number.isSafeInteger(value) && value >= 0, 'ids and indexes are safe integers')
-  putUint32(into, at, Math.floor(value / 2 ** 32))
-  putUint32(into, at + 4, value >>> 0)
+  putUint32(target, at, Math.floor(value / 2 ** 32))
+  putUint32(target, at + 4, value >>> 0)
 }
 
-function putUint32(into: Uint8Array, at: number, value: number): void {
-  into[at] = value >>> 24
-  into[at + 1] = value >>> 16
-  into[at + 2] = value >>> 8
-  into[at + 3] = value
+function putUint32(target: Uint8Array, at: number, value: number): void {
+  target[at] = value >>> 24
+  target[at + 1] = value >>> 16
+  target[at + 2] = value >>> 8
+  target[at + 3] = value
 }
 
 /** Returns `undefined` if the number is not a safe integer. */

@@ -84,8 +84,8 @@ async function readRegion(
   let [firstIndex, endIndex] = [0, 0]
   if (first.kind === 'entry') {
     firstIndex = first.index
-    const behind = entriesEnd(regionId)
-    await iterator.seekForPrev(behind)
+    const upperBound = entriesEnd(regionId)
+    await iterator.seekForPrev(upperBound)
     // The key of the Raft state is exactly `upperBound`.
     if (iterator.valid && decodeKey(iterator.key).kind !== 'entry') await iterator.prev()
     const last = iterator.valid ? decodeKey(iterator.key) : first
@@ -93,7 +93,7 @@ async function readRegion(
       throw new RaftLogCorruptionError(name, undefined, `region ${regionId}: unexpected key among its entries`)
     }
     endIndex = last.index + 1
-    await iterator.seek(behind)
+    await iterator.seek(upperBound)
   }
   let floor: LogIndex | undefined
   const values = new Map<string, RaftLogValue>()

@@ -11,6 +11,6 @@ export interface RegionLog {
 
 export const emptyRegionLog: RegionLog = { firstIndex: 0, endIndex: 0, values: new Map() }
 
-export function entryCountOf(log: RegionLog | undefined): number {
+export function countEntries(log: RegionLog | undefined): number {
   return log === undefined ? 0 : log.endIndex - log.firstIndex
 }

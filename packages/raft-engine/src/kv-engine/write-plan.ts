@@ -11,10 +11,10 @@ import {
   toHex,
 } from '@stratakv/core'
 import { encodeFloor, entryKey, floorKey, valueKey } from './raft-keys.ts'
-import { emptyRegionLog, entryCountOf, type RegionLog } from './region-log.ts'
+import { countEntries, emptyRegionLog, type RegionLog } from './region-log.ts'
 
 /** Maximum size of one write. LevelDB and RocksDB hold a batch in memory twice. */
-export const maxWriteBytes: number = MiB(512)
+const maxWriteBytes: number = MiB(512)
 
 /** Entries `[from, to)` of a region that are compacted but not yet deleted from the engine. */
 export interface PendingDrop {
@@ -32,15 +32,15 @@ interface PlannedRegion {
 export class WritePlan {
   readonly changes: KeyChange[] = []
   /** True if the batch overwrites or deletes data that is currently visible to readers. */
-  disturbsReaders = false
+  needsReadSnapshot = false
   byteCount = 0
-  readonly #present: ReadonlyMap<RegionId, RegionLog>
+  readonly #current: ReadonlyMap<RegionId, RegionLog>
   readonly #maxInlineDropCount: number
   readonly #planned = new Map<RegionId, PlannedRegion>()
 
   /** A compaction of more than `maxInlineDropCount` entries deletes them after the batch, not within it. */
-  constructor(present: ReadonlyMap<RegionId, RegionLog>, maxInlineDropCount: number) {
-    this.#present = present
+  constructor(current: ReadonlyMap<RegionId, RegionLog>, maxInlineDropCount: number) {
+    this.#current = current
     this.#maxInlineDropCount = maxInlineDropCount
   }
 
@@ -60,18 +60,18 @@ export class WritePlan {
    * @throws RaftLogGapError, RaftLogCompactedError, RaftLogBatchTooLargeError
    */
   add(changes: readonly RaftLogChange[]): number {
-    const write = new PlannedWrite((regionId) => this.#look(regionId), this.#maxInlineDropCount)
+    const write = new PlannedWrite((regionId) => this.#lookup(regionId), this.#maxInlineDropCount)
     for (const change of changes) write.add(change)
     if (write.byteCount > maxWriteBytes) throw new RaftLogBatchTooLargeError(write.byteCount, maxWriteBytes)
     for (const [regionId, region] of write.planned) this.#planned.set(regionId, region)
     for (const change of write.changes) this.changes.push(change)
-    this.disturbsReaders ||= write.disturbsReaders
+    this.needsReadSnapshot ||= write.needsReadSnapshot
     this.byteCount += write.byteCount
     return write.byteCount
   }
 
-  #look(regionId: RegionId): PlannedRegion {
-    return this.#planned.get(regionId) ?? { log: this.#present.get(regionId), drop: undefined }
+  #lookup(regionId: RegionId): PlannedRegion {
+    return this.#planned.get(regionId) ?? { log: this.#current.get(regionId), drop: undefined }
   }
 }
 
@@ -79,7 +79,7 @@ export class WritePlan {
 class PlannedWrite {
   readonly changes: KeyChange[] = []
   readonly planned = new Map<RegionId, PlannedRegion>()
-  disturbsReaders = false
+  needsReadSnapshot = false
   byteCount = 0
   readonly #before: (regionId: RegionId) => PlannedRegion
   readonly #maxInlineDropCount: number
@@ -126,7 +126,7 @@ class PlannedWrite {
 
   #append(region: PlannedRegion, { regionId, firstIndex, entries }: RaftLogChange & { type: 'append' }): void {
     const log = region.log ?? emptyRegionLog
-    const isEmpty = entryCountOf(log) === 0
+    const isEmpty = countEntries(log) === 0
     if (!isEmpty && firstIndex < log.firstIndex) throw new RaftLogCompactedError(regionId, firstIndex, log.firstIndex)
     if (!isEmpty && firstIndex > log.endIndex) throw new RaftLogGapError(regionId, firstIndex, log.endIndex)
     let { drop } = region
@@ -144,7 +144,7 @@ class PlannedWrite {
     const endIndex = firstIndex + entries.length
     if (!isEmpty) {
       for (let index = endIndex; index < log.endIndex; index++) this.#delete(entryKey(regionId, index))
-      this.disturbsReaders ||= firstIndex < log.endIndex
+      this.needsReadSnapshot ||= firstIndex < log.endIndex
     }
     const appended = { ...log, firstIndex: isEmpty ? firstIndex : log.firstIndex, endIndex }
     this.planned.set(regionId, { log: appended, drop })
@@ -154,7 +154,7 @@ class PlannedWrite {
   #dropTo(regionId: RegionId, region: PlannedRegion, index: LogIndex): PlannedRegion {
     const { log } = region
     if (log === undefined || index <= log.firstIndex) return region
-    this.disturbsReaders = true
+    this.needsReadSnapshot = true
     let { drop } = region
     if (drop !== undefined || index - log.firstIndex > this.#maxInlineDropCount) {
       drop = this.#putFloor(regionId, drop?.from ?? log.firstIndex, index)

@@ -1,15 +1,15 @@
 import { groupPartOfItem, ItemList, type LogItem } from './item-list.ts'
 import { LogFileScan } from './log-file-scan.ts'
-import type { LogFile } from './log-folder.ts'
-import type { LogToolParts } from './tool-deps.ts'
+import type { LogFile } from './log-listing.ts'
+import type { LogToolContext } from './tool-deps.ts'
 
 /** Identifies a batch by its file and offset. */
-export function batchPlace(file: LogFile, offset: number): string {
+export function batchId(file: LogFile, offset: number): string {
   return `${file.queue} ${file.seq} ${offset}`
 }
 
 /** Returns the batch's atomic group marker, or undefined if it has none. */
-export function groupMarkOf(items: readonly LogItem[]) {
+export function findGroupMarker(items: readonly LogItem[]) {
   for (const item of items) {
     const part = groupPartOfItem(item)
     if (part !== undefined) return { groupId: item.regionId, part }
@@ -22,7 +22,7 @@ export function groupMarkOf(items: readonly LogItem[]) {
  * batches of the same group, and a later batch without a first one is an orphan.
  */
 export async function incompleteGroupBatches(
-  deps: LogToolParts,
+  deps: LogToolContext,
   files: readonly LogFile[],
 ): Promise<ReadonlySet<string>> {
   const incomplete = new Set<string>()
@@ -33,20 +33,20 @@ export async function incompleteGroupBatches(
     try {
       for (;;) {
         const batch = await scan.next(list)
-        const mark = groupMarkOf(list.take())
+        const marker = findGroupMarker(list.take())
         if (batch === undefined) break
-        if (mark === undefined) continue
-        const place = batchPlace(file, batch.offset)
-        const parts = open.get(mark.groupId)
-        if (mark.part === 'begin') {
+        if (marker === undefined) continue
+        const id = batchId(file, batch.offset)
+        const parts = open.get(marker.groupId)
+        if (marker.part === 'begin') {
           for (const part of parts ?? []) incomplete.add(part)
-          open.set(mark.groupId, [place])
+          open.set(marker.groupId, [id])
         } else if (parts === undefined) {
-          incomplete.add(place)
-        } else if (mark.part === 'middle') {
-          parts.push(place)
+          incomplete.add(id)
+        } else if (marker.part === 'middle') {
+          parts.push(id)
         } else {
-          open.delete(mark.groupId)
+          open.delete(marker.groupId)
         }
       }
     } finally {

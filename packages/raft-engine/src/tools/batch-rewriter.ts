@@ -3,14 +3,14 @@ import { LogBatchWriter } from '../format/batch-writer.ts'
 import type { FormatVersion } from '../format/file-header.ts'
 import { type LogItem, payloadsOf } from './item-list.ts'
 import type { ScannedBatch } from './log-file-scan.ts'
-import type { LogToolParts } from './tool-deps.ts'
+import type { LogToolContext } from './tool-deps.ts'
 
 /** Creates modified copies of batches: signed for another file, or with different items. */
 export class BatchRewriter {
   readonly #raw: LogBatchWriter
   readonly #compressed: LogBatchWriter
 
-  constructor(deps: LogToolParts) {
+  constructor(deps: LogToolContext) {
     const writer = (compressionThresholdBytes: number) =>
       new LogBatchWriter(deps, { compressionThresholdBytes, compressionAcceleration: 1 })
     this.#raw = writer(0)
@@ -18,7 +18,7 @@ export class BatchRewriter {
   }
 
   /** The same batch, signed for another file. `from` and `to` are the signatures of the two files. */
-  resigned({ bytes }: ScannedBatch, from: number, to: number): Uint8Array {
+  withSignature({ bytes }: ScannedBatch, from: number, to: number): Uint8Array {
     if (from === to) return bytes
     const copy = new Uint8Array(bytes)
     const view = new DataView(copy.buffer, copy.length - batchChecksumBytes)
@@ -30,7 +30,7 @@ export class BatchRewriter {
    * Builds a batch from `items`, or returns undefined if there are none. `raw` holds the uncompressed entries that they
    * refer to.
    */
-  assembled(
+  assemble(
     items: readonly LogItem[],
     raw: Uint8Array,
     compression: ScannedBatch['header']['compression'],

@@ -3,15 +3,15 @@ import type { LogQueue } from '../format/file-name.ts'
 import { examineTail } from './file-tail.ts'
 import { ItemList } from './item-list.ts'
 import { LogFileScan, type ScannedBatch, type ScanStop } from './log-file-scan.ts'
-import { type LogFile, listLog } from './log-folder.ts'
+import { type LogFile, listLog } from './log-listing.ts'
 import { RegionSpans } from './region-spans.ts'
 import {
+  createToolContext,
+  type LogToolContext,
   type LogToolDeps,
   type LogToolOptions,
-  type LogToolParts,
   logToolDepsCheck,
   logToolOptionsCheck,
-  partsOf,
 } from './tool-deps.ts'
 import { ToolProgress } from './tool-progress.ts'
 
@@ -30,7 +30,7 @@ export type LogFindingSeverity = 'error' | 'warning' | 'info'
  * - `skipped`: a file is not part of the log, because it precedes a sequence gap or its sequence is duplicated.
  * - `hole`: entries of a region are missing.
  */
-export type LogFindingCode = 'header' | 'batch' | 'tail' | 'entries' | 'passed-over' | 'hole'
+export type LogFindingCode = 'header' | 'batch' | 'tail' | 'entries' | 'skipped' | 'hole'
 
 export interface LogFinding {
   readonly severity: LogFindingSeverity
@@ -85,18 +85,18 @@ export const logHoleCheck = is.having<LogHole>({
 export async function checkLog(deps: LogToolDeps, options: LogToolOptions): Promise<LogCheckReport> {
   checkArgument('deps', deps, logToolDepsCheck)
   checkArgument('options', options, logToolOptionsCheck)
-  const parts = partsOf(deps)
-  const directory = await listLog(parts.fs, options.paths)
-  const check = new LogCheck(parts, new ToolProgress(options, directory.totalBytes))
-  for (const file of directory.passedOver) check.findPassedOver(file)
-  for (const [place, file] of directory.files.entries()) {
-    await check.file(file, directory.files[place + 1]?.queue !== file.queue)
+  const context = createToolContext(deps)
+  const directory = await listLog(context.fs, options.paths)
+  const check = new LogCheck(context, new ToolProgress(options, directory.totalBytes))
+  for (const file of directory.skipped) check.reportSkipped(file)
+  for (const [position, file] of directory.files.entries()) {
+    await check.file(file, directory.files[position + 1]?.queue !== file.queue)
   }
   return check.report(directory.files.length, directory.totalBytes)
 }
 
 class LogCheck {
-  readonly #deps: LogToolParts
+  readonly #deps: LogToolContext
   readonly #progress: ToolProgress
   readonly #list = new ItemList()
   readonly #findings: LogFinding[] = []
@@ -105,15 +105,15 @@ class LogCheck {
   #batchCount = 0
   #entryCount = 0
 
-  constructor(deps: LogToolParts, progress: ToolProgress) {
+  constructor(deps: LogToolContext, progress: ToolProgress) {
     this.#deps = deps
     this.#progress = progress
   }
 
-  findPassedOver({ path, queue, seq }: LogFile): void {
-    this.#find(
+  reportSkipped({ path, queue, seq }: LogFile): void {
+    this.#addFinding(
       'warning',
-      'passed-over',
+      'skipped',
       path,
       0,
       `${queue} file ${seq} is not part of the log: a later file is missing, or a sequence is duplicated`,
@@ -159,7 +159,7 @@ class LogCheck {
     if ('fault' in raw) {
       // A crash may have torn the last write, which recovery truncates. Anywhere else, data is lost.
       const severity = isVeryLast ? 'warning' : 'error'
-      this.#find(severity, 'entries', path, batch.offset, raw.detail)
+      this.#addFinding(severity, 'entries', path, batch.offset, raw.detail)
     }
     const spans = this.#spans[queue]
     for (const item of this.#list.take()) {
@@ -167,7 +167,13 @@ class LogCheck {
         this.#entryCount += item.count
         const end = item.ends.at(-1)!
         if (!('fault' in raw) && end > raw.length) {
-          this.#find('error', 'entries', path, batch.offset, `entry ends at offset ${end}, past the block size of ${raw.length}`)
+          this.#addFinding(
+            'error',
+            'entries',
+            path,
+            batch.offset,
+            `entry ends at offset ${end}, past the block size of ${raw.length}`,
+          )
         }
         // In the rewrite queue a hole is normal: it means that the entries before it were compacted.
         if (queue === 'append' && spans.fitOf(item) === 'hole') {
@@ -179,7 +185,7 @@ class LogCheck {
   }
 
   #hole(regionId: RegionId, lastGoodIndex: LogIndex, nextIndex: LogIndex, path: string, offset: number): void {
-    this.#find(
+    this.#addFinding(
       'error',
       'hole',
       path,
@@ -197,41 +203,41 @@ class LogCheck {
     if (stop.kind === 'header') {
       // A new file whose header is not durable yet. It cannot have any batches.
       const isNew = isLast && stop.fault.fault === 'short'
-      this.#find(isNew ? 'info' : 'error', 'header', path, 0, `${stop.fault.fault}: ${stop.fault.detail}`)
+      this.#addFinding(isNew ? 'info' : 'error', 'header', path, 0, `${stop.fault.fault}: ${stop.fault.detail}`)
       return undefined
     }
     const { offset, fault } = stop
     const restBytes = scan.sizeBytes - offset
-    const text = `${fault.fault}: ${fault.detail}`
+    const description = `${fault.fault}: ${fault.detail}`
     const tail = await examineTail(this.#deps, scan, offset)
     if (tail.kind === 'batches') {
-      this.#find('error', 'batch', path, offset, `${text}; the next batch is at ${tail.resumesAt}`)
+      this.#addFinding('error', 'batch', path, offset, `${description}; the next batch is at ${tail.resumesAt}`)
       return tail.resumesAt
     }
     if (!isLast) {
-      this.#find(
+      this.#addFinding(
         'error',
         'batch',
         path,
         offset,
-        `${text}; the last ${restBytes} bytes are corrupt, and more files follow`,
+        `${description}; the last ${restBytes} bytes are corrupt, and more files follow`,
       )
     } else if (tail.kind === 'unreadable') {
-      this.#find(
+      this.#addFinding(
         'warning',
         'tail',
         path,
         offset,
-        `${text}; the last ${restBytes} bytes are not valid batches: recovery truncates them`,
+        `${description}; the last ${restBytes} bytes are not valid batches: recovery truncates them`,
       )
     } else {
       const what = tail.kind === 'zeros' ? 'were never written' : 'are stale data in a recycled file'
-      this.#find('info', 'tail', path, offset, `${restBytes} bytes ${what}`)
+      this.#addFinding('info', 'tail', path, offset, `${restBytes} bytes ${what}`)
     }
     return undefined
   }
 
-  #find(severity: LogFindingSeverity, code: LogFindingCode, path: string, offset: number, detail: string): void {
+  #addFinding(severity: LogFindingSeverity, code: LogFindingCode, path: string, offset: number, detail: string): void {
     this.#findings.push({ severity, code, path, offset, detail })
   }
 }

@@ -2,15 +2,21 @@ import { checkArgument, FileExistsError, FileIoError, type FileLock, is, RaftLog
 import { batchSignature } from '../format/batch-writer.ts'
 import { encodeFileHeader, type FormatVersion, formatVersionCheck } from '../format/file-header.ts'
 import { logFileName } from '../format/file-name.ts'
-import { batchPlace, groupMarkOf, incompleteGroupBatches } from './atomic-groups.ts'
+import { batchId, findGroupMarker, incompleteGroupBatches } from './atomic-groups.ts'
 import { BatchRewriter } from './batch-rewriter.ts'
 import { examineTail } from './file-tail.ts'
 import { groupPartOfItem, ItemList } from './item-list.ts'
 import { LogDigest, rawOrThrow } from './log-digest.ts'
 import { LogFileOutput } from './log-file-output.ts'
 import { LogFileScan } from './log-file-scan.ts'
-import { directoryOf, type LogFile, listLog } from './log-folder.ts'
-import { type LogToolDeps, type LogToolOptions, type LogToolParts, logToolDepsCheck, partsOf } from './tool-deps.ts'
+import { directoryOf, type LogFile, listLog } from './log-listing.ts'
+import {
+  createToolContext,
+  type LogToolContext,
+  type LogToolDeps,
+  type LogToolOptions,
+  logToolDepsCheck,
+} from './tool-deps.ts'
 import { RaftLogConversionError } from './tool-errors.ts'
 import { ToolProgress } from './tool-progress.ts'
 
@@ -29,7 +35,7 @@ export interface ConvertReport {
    * Number of skipped batches of incomplete atomic groups, which recovery would ignore. Always 0 for version 2, which
    * keeps them.
    */
-  readonly leftOutCount: number
+  readonly skippedCount: number
 }
 
 const convertOptionsCheck = is.object<ConvertOptions>({
@@ -55,43 +61,43 @@ const convertOptionsCheck = is.object<ConvertOptions>({
 export async function convertLog(deps: LogToolDeps, options: ConvertOptions): Promise<ConvertReport> {
   checkArgument('deps', deps, logToolDepsCheck)
   checkArgument('options', options, convertOptionsCheck)
-  const parts = partsOf(deps)
+  const context = createToolContext(deps)
   const locks: FileLock[] = []
   try {
-    const { files } = await listLog(parts.fs, options.paths)
+    const { files } = await listLog(context.fs, options.paths)
     for (const directory of new Set(files.map(({ path }) => directoryOf(path)))) {
       try {
         // An engine creates the lock file, so a directory without one is not in use.
-        if ((await parts.fs.stat(`${directory}/LOCK`)) !== undefined)
-          locks.push(await parts.fs.lock(`${directory}/LOCK`))
+        if ((await context.fs.stat(`${directory}/LOCK`)) !== undefined)
+          locks.push(await context.fs.lock(`${directory}/LOCK`))
       } catch (error) {
         // A backup on a read-only mount cannot be locked.
         if (!(error instanceof FileIoError && error.errno === 'EROFS')) throw error
       }
     }
-    return await convertLocked(parts, options)
+    return await convertLocked(context, options)
   } finally {
     for (const lock of locks) await lock.release()
   }
 }
 
-async function convertLocked(parts: LogToolParts, options: ConvertOptions): Promise<ConvertReport> {
-  const { fs } = parts
+async function convertLocked(context: LogToolContext, options: ConvertOptions): Promise<ConvertReport> {
+  const { fs } = context
   const { target, version } = options
   if ((await fs.stat(target)) !== undefined) throw new FileExistsError(target)
   const { files, totalBytes } = await listLog(fs, options.paths)
-  const conversion = new Conversion(parts, version, await incompleteGroupBatches(parts, version === 1 ? files : []))
+  const conversion = new Conversion(context, version, await incompleteGroupBatches(context, version === 1 ? files : []))
   const part = `${target}.part`
   await fs.removeDirectory(part)
   await fs.createDirectory(part)
   const copied = new ToolProgress(options, totalBytes)
-  let [bytes, batchCount, leftOutCount] = [0, 0, 0]
-  for (const [place, file] of files.entries()) {
-    const isLast = files[place + 1]?.queue !== file.queue
+  let [bytes, batchCount, skippedCount] = [0, 0, 0]
+  for (const [position, file] of files.entries()) {
+    const isLast = files[position + 1]?.queue !== file.queue
     const copy = await conversion.copy(file, `${part}/${logFileName(file.queue, file.seq)}`, isLast, copied)
     bytes += copy.bytes
     batchCount += copy.batchCount
-    leftOutCount += copy.leftOutCount
+    skippedCount += copy.skippedCount
   }
   await fs.syncDirectory(part)
   const verified = new ToolProgress(options, totalBytes)
@@ -101,21 +107,21 @@ async function convertLocked(parts: LogToolParts, options: ConvertOptions): Prom
   }
   await fs.rename(part, target)
   await fs.syncDirectory(directoryOf(target))
-  return { fileCount: files.length, batchCount, bytes, leftOutCount }
+  return { fileCount: files.length, batchCount, bytes, skippedCount }
 }
 
 class Conversion {
-  readonly #deps: LogToolParts
+  readonly #deps: LogToolContext
   readonly #version: FormatVersion
   /** Ids of the batches to skip; see `batchId`. */
-  readonly #leftOut: ReadonlySet<string>
+  readonly #skipped: ReadonlySet<string>
   readonly #rewriter: BatchRewriter
   readonly #list = new ItemList()
 
-  constructor(deps: LogToolParts, version: FormatVersion, leftOut: ReadonlySet<string>) {
+  constructor(deps: LogToolContext, version: FormatVersion, skipped: ReadonlySet<string>) {
     this.#deps = deps
     this.#version = version
-    this.#leftOut = leftOut
+    this.#skipped = skipped
     this.#rewriter = new BatchRewriter(deps)
   }
 
@@ -125,7 +131,7 @@ class Conversion {
       const output = await LogFileOutput.create(this.#deps.fs, path)
       try {
         const counts = await this.#copyBatches(scan, output, progress)
-        await this.#assertWhole(scan, isLast)
+        await this.#assertIntact(scan, isLast)
         await output.finish()
         progress.fileDone('write', file.sizeBytes)
         return { ...counts, bytes: output.lengthBytes }
@@ -147,21 +153,21 @@ class Conversion {
   async #copyBatches(scan: LogFileScan, output: LogFileOutput, progress: ToolProgress) {
     const { file } = scan
     const signature = batchSignature(this.#version, file.seq)
-    let [batchCount, leftOutCount] = [0, 0]
+    let [batchCount, skippedCount] = [0, 0]
     await output.write(encodeFileHeader(this.#version))
     for (;;) {
       const batch = await scan.next(this.#list)
       const items = this.#list.take()
-      if (batch === undefined) return { batchCount, leftOutCount }
+      if (batch === undefined) return { batchCount, skippedCount }
       const raw = rawOrThrow(scan.entriesOf(batch), file.path, batch.offset)
       let copy: Uint8Array | undefined
-      if (this.#leftOut.has(batchPlace(file, batch.offset))) {
-        leftOutCount++
-      } else if (this.#version === 1 && groupMarkOf(items) !== undefined) {
+      if (this.#skipped.has(batchId(file, batch.offset))) {
+        skippedCount++
+      } else if (this.#version === 1 && findGroupMarker(items) !== undefined) {
         const own = items.filter((item) => groupPartOfItem(item) === undefined)
-        copy = this.#rewriter.assembled(own, raw, batch.header.compression, this.#version, file.seq)
+        copy = this.#rewriter.assemble(own, raw, batch.header.compression, this.#version, file.seq)
       } else {
-        copy = this.#rewriter.resigned(batch, scan.signature, signature)
+        copy = this.#rewriter.withSignature(batch, scan.signature, signature)
       }
       if (copy !== undefined) {
         batchCount++
@@ -174,15 +180,15 @@ class Conversion {
   /**
    * Throws if the source is corrupt. Leftovers of crashes and recycling are allowed after the last batch of a queue.
    */
-  async #assertWhole(scan: LogFileScan, isLast: boolean): Promise<void> {
+  async #assertIntact(scan: LogFileScan, isLast: boolean): Promise<void> {
     const stop = scan.stop!
     if (stop.kind === 'end') return
     const isNew = stop.kind === 'header' && stop.fault.fault === 'short'
     if (isLast && isNew) return
     const { path } = scan.file
-    const isCut =
+    const isTornTail =
       isLast && stop.kind === 'batch' && (await examineTail(this.#deps, scan, stop.offset)).kind !== 'batches'
-    if (!isCut) throw new RaftLogCorruptionError(path, stop.offset, `${stop.fault.detail}; repair the log first`)
+    if (!isTornTail) throw new RaftLogCorruptionError(path, stop.offset, `${stop.fault.detail}; repair the log first`)
   }
 
   async #digest(file: LogFile, progress?: ToolProgress): Promise<string> {
@@ -195,7 +201,7 @@ class Conversion {
         const items = this.#list.take()
         if (batch === undefined) break
         progress?.at('verify', scan.offset)
-        if (isSource && this.#leftOut.has(batchPlace(file, batch.offset))) continue
+        if (isSource && this.#skipped.has(batchId(file, batch.offset))) continue
         digest.addBatch(items, rawOrThrow(scan.entriesOf(batch), file.path, batch.offset))
       }
       if (!isSource && scan.stop!.kind !== 'end') throw new RaftLogConversionError(file.path, 'the copy is unreadable')

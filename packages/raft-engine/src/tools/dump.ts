@@ -1,16 +1,22 @@
 import { checkArgument, is, type LogIndex, type RegionId } from '@stratakv/core'
+import type { GroupPart } from '../atomic-group.ts'
 import type { BatchCompression } from '../format/batch-header.ts'
 import type { FormatVersion } from '../format/file-header.ts'
 import type { LogQueue } from '../format/file-name.ts'
-import type { GroupPart } from '../group-marks.ts'
 import { groupPartOfItem, ItemList, type LogItem, payloadsOf } from './item-list.ts'
 import { LogFileScan, type ScannedBatch } from './log-file-scan.ts'
-import { type LogFile, listLog } from './log-folder.ts'
-import { type LogToolDeps, type LogToolOptions, type LogToolParts, logToolDepsCheck, partsOf } from './tool-deps.ts'
+import { type LogFile, listLog } from './log-listing.ts'
+import {
+  createToolContext,
+  type LogToolContext,
+  type LogToolDeps,
+  type LogToolOptions,
+  logToolDepsCheck,
+} from './tool-deps.ts'
 import { ToolProgress } from './tool-progress.ts'
 
 /** Where an item of the log is stored. */
-export interface DumpPlace {
+export interface DumpLocation {
   readonly path: string
   /** File offset of the batch, or of the corruption. */
   readonly offset: number
@@ -18,14 +24,14 @@ export interface DumpPlace {
 
 /** One item of a log, in recovery order. The caller owns its bytes. */
 export type DumpRecord =
-  | (DumpPlace & {
+  | (DumpLocation & {
       readonly type: 'file'
       readonly queue: LogQueue
       readonly seq: number
       readonly version: FormatVersion
       readonly sizeBytes: number
     })
-  | (DumpPlace & {
+  | (DumpLocation & {
       readonly type: 'entries'
       readonly regionId: RegionId
       readonly firstIndex: LogIndex
@@ -36,21 +42,21 @@ export type DumpRecord =
       /** Present only with the `payloads` option, and only if they are intact. */
       readonly payloads?: readonly Uint8Array[]
     })
-  | (DumpPlace & { readonly type: 'clean'; readonly regionId: RegionId })
-  | (DumpPlace & { readonly type: 'compact'; readonly regionId: RegionId; readonly index: LogIndex })
-  | (DumpPlace & {
+  | (DumpLocation & { readonly type: 'clean'; readonly regionId: RegionId })
+  | (DumpLocation & { readonly type: 'compact'; readonly regionId: RegionId; readonly index: LogIndex })
+  | (DumpLocation & {
       readonly type: 'put'
       readonly regionId: RegionId
       readonly key: Uint8Array
       readonly value: Uint8Array
     })
-  | (DumpPlace & { readonly type: 'delete'; readonly regionId: RegionId; readonly key: Uint8Array })
+  | (DumpLocation & { readonly type: 'delete'; readonly regionId: RegionId; readonly key: Uint8Array })
   /**
    * The batch belongs to an atomic group, which recovery applies completely or not at all. `groupId` is not a region.
    */
-  | (DumpPlace & { readonly type: 'atomic-group'; readonly groupId: number; readonly part: GroupPart })
+  | (DumpLocation & { readonly type: 'atomic-group'; readonly groupId: number; readonly part: GroupPart })
   /** A corrupt header, batch or entries block. After a corrupt header or batch, the rest of the file is skipped. */
-  | (DumpPlace & { readonly type: 'fault'; readonly fault: string; readonly detail: string })
+  | (DumpLocation & { readonly type: 'fault'; readonly fault: string; readonly detail: string })
 
 export interface DumpOptions extends LogToolOptions {
   /** Return only items of these regions. Default: all. */
@@ -76,18 +82,18 @@ const dumpOptionsCheck = is.object<DumpOptions>({
 export async function* dumpLog(deps: LogToolDeps, options: DumpOptions): AsyncGenerator<DumpRecord> {
   checkArgument('deps', deps, logToolDepsCheck)
   checkArgument('options', options, dumpOptionsCheck)
-  const parts = partsOf(deps)
-  const { files, totalBytes } = await listLog(parts.fs, options.paths)
+  const context = createToolContext(deps)
+  const { files, totalBytes } = await listLog(context.fs, options.paths)
   const progress = new ToolProgress(options, totalBytes)
   const regions = options.regions === undefined ? undefined : new Set(options.regions)
   for (const file of files) {
-    yield* dumpFile(parts, file, regions, options.payloads ?? false, progress)
+    yield* dumpFile(context, file, regions, options.payloads ?? false, progress)
     progress.fileDone('read', file.sizeBytes)
   }
 }
 
 async function* dumpFile(
-  deps: LogToolParts,
+  deps: LogToolContext,
   file: LogFile,
   regions: ReadonlySet<RegionId> | undefined,
   payloads: boolean,
@@ -121,15 +127,15 @@ async function* dumpFile(
 }
 
 function recordOf(item: LogItem, path: string, batch: ScannedBatch, raw: Uint8Array | undefined): DumpRecord {
-  const place = { path, offset: batch.offset }
+  const location = { path, offset: batch.offset }
   const part = groupPartOfItem(item)
-  if (part !== undefined) return { ...place, type: 'atomic-group', groupId: item.regionId, part }
+  if (part !== undefined) return { ...location, type: 'atomic-group', groupId: item.regionId, part }
   switch (item.type) {
     case 'entries': {
       const { regionId, firstIndex, count, begin, ends } = item
       const { compression } = batch.header
       return {
-        ...place,
+        ...location,
         type: 'entries',
         regionId,
         firstIndex,
@@ -141,17 +147,17 @@ function recordOf(item: LogItem, path: string, batch: ScannedBatch, raw: Uint8Ar
     }
     case 'put':
       return {
-        ...place,
+        ...location,
         type: 'put',
         regionId: item.regionId,
         key: new Uint8Array(item.key),
         value: new Uint8Array(item.value),
       }
     case 'delete':
-      return { ...place, type: 'delete', regionId: item.regionId, key: new Uint8Array(item.key) }
+      return { ...location, type: 'delete', regionId: item.regionId, key: new Uint8Array(item.key) }
     case 'compact':
-      return { ...place, type: 'compact', regionId: item.regionId, index: item.index }
+      return { ...location, type: 'compact', regionId: item.regionId, index: item.index }
     default:
-      return { ...place, type: 'clean', regionId: item.regionId }
+      return { ...location, type: 'clean', regionId: item.regionId }
   }
 }

@@ -1,8 +1,8 @@
 import { type BatchHeader, batchChecksumBytes, batchHeaderBytes, decodeBatchHeader } from '../format/batch-header.ts'
 import { BatchReader } from '../format/batch-reader.ts'
-import { nothingVisitor } from './item-list.ts'
+import { noopVisitor } from './item-list.ts'
 import type { LogFileScan } from './log-file-scan.ts'
-import type { LogToolParts } from './tool-deps.ts'
+import type { LogToolContext } from './tool-deps.ts'
 
 /** The tail is searched in steps of this size. */
 const windowBytes = 1024 * 1024
@@ -26,34 +26,34 @@ export type FileTail =
   | { readonly kind: 'batches'; readonly resumesAt: number }
 
 /** Examines the rest of a file, starting at the `offset` where the scan found no batch. */
-export async function examineTail(deps: LogToolParts, scan: LogFileScan, offset: number): Promise<FileTail> {
+export async function examineTail(deps: LogToolContext, scan: LogFileScan, offset: number): Promise<FileTail> {
   const search = new BatchSearch(deps, scan, offset)
   let isZero = true
   for (let at = offset; at < scan.sizeBytes; at += windowBytes) {
     // Read a little more, because a header may reach beyond the window.
     const window = await scan.read(at, windowBytes + batchHeaderBytes)
-    const here = Math.min(windowBytes, window.length)
-    for (let place = 0; place < here; place++) {
-      if (window[place] !== 0) isZero = false
-      if (!isPlausible(window, place)) continue
-      const header = decodeBatchHeader(window, place)
+    const windowLength = Math.min(windowBytes, window.length)
+    for (let position = 0; position < windowLength; position++) {
+      if (window[position] !== 0) isZero = false
+      if (!isPlausible(window, position)) continue
+      const header = decodeBatchHeader(window, position)
       if ('fault' in header) continue
-      if (await search.isOwnBatch(header, at + place)) return { kind: 'batches', resumesAt: at + place }
+      if (await search.isOwnBatch(header, at + position)) return { kind: 'batches', resumesAt: at + position }
     }
   }
   if (isZero) return { kind: 'zeros' }
-  return { kind: search.hasFormerBatch ? 'recycled' : 'unreadable' }
+  return { kind: search.hasStaleBatch ? 'recycled' : 'unreadable' }
 }
 
 class BatchSearch {
-  readonly #deps: LogToolParts
+  readonly #deps: LogToolContext
   readonly #scan: LogFileScan
   readonly #reader: BatchReader
   #budgetBytes: number
   /** True if a batch signed for a lower sequence was found, which means that the file was recycled. */
-  hasFormerBatch = false
+  hasStaleBatch = false
 
-  constructor(deps: LogToolParts, scan: LogFileScan, offset: number) {
+  constructor(deps: LogToolContext, scan: LogFileScan, offset: number) {
     this.#deps = deps
     this.#scan = scan
     this.#reader = new BatchReader(deps.checksum)
@@ -65,19 +65,19 @@ class BatchSearch {
     const { sizeBytes, signature: own, header } = this.#scan
     const footerBytes = totalBytes - footerOffset
     if (totalBytes > sizeBytes - offset) return false
-    const isNear = this.#scan.isInWindow(offset + footerOffset, footerBytes)
-    const costBytes = footerBytes + (isNear ? 0 : readCostBytes)
+    const isBuffered = this.#scan.isInWindow(offset + footerOffset, footerBytes)
+    const costBytes = footerBytes + (isBuffered ? 0 : readCostBytes)
     if (costBytes > this.#budgetBytes) return false
     this.#budgetBytes -= costBytes
-    const footer = await this.#scan.readAside(offset + footerOffset, footerBytes)
+    const footer = await this.#scan.readUnbuffered(offset + footerOffset, footerBytes)
     const end = footer.length - batchChecksumBytes
     const stored = new DataView(footer.buffer, footer.byteOffset).getUint32(end, true)
     const signature = (stored ^ this.#deps.checksum.crc32(footer.subarray(0, end))) >>> 0
-    const isFormer = header.version === 2 && signature > 0 && signature < own
-    if (signature !== own && !isFormer) return false
-    if (this.#reader.readItems(footer, signature, maxEntriesBytes, nothingVisitor) !== undefined) return false
+    const isStale = header.version === 2 && signature > 0 && signature < own
+    if (signature !== own && !isStale) return false
+    if (this.#reader.readItems(footer, signature, maxEntriesBytes, noopVisitor) !== undefined) return false
     if (signature === own) return true
-    this.hasFormerBatch = true
+    this.hasStaleBatch = true
     return false
   }
 }

@@ -4,8 +4,9 @@
  *
  * @packageDocumentation
  */
+
+export type { GroupPart } from '../atomic-group.ts'
 export type { BatchCompression } from '../format/batch-header.ts'
-export type { GroupPart } from '../group-marks.ts'
 export {
   checkLog,
   type LogCheckReport,
@@ -15,9 +16,9 @@ export {
   type LogHole,
 } from './check.ts'
 export { type ConvertOptions, type ConvertReport, convertLog } from './convert.ts'
-export { type DumpOptions, type DumpPlace, type DumpRecord, dumpLog } from './dump.ts'
+export { type DumpLocation, type DumpOptions, type DumpRecord, dumpLog } from './dump.ts'
 export type { LatencySummary } from './latencies.ts'
-export type { LogFile } from './log-folder.ts'
+export type { LogFile } from './log-listing.ts'
 export { applyRepair, type RepairReport } from './repair.ts'
 export {
   type FileRepair,
@@ -33,7 +34,7 @@ export {
   type StressOptions,
   StressOptionsError,
   type StressReport,
-  type StressSide,
+  type StressRoleStats,
   stressRaftLog,
 } from './stress.ts'
 export type { StressPayloads } from './stress-payloads.ts'

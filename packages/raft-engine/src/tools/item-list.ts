@@ -1,6 +1,6 @@
 import type { LogIndex, RegionId } from '@stratakv/core'
+import { decodeGroupPart, type GroupPart, isGroupMarker } from '../atomic-group.ts'
 import type { LogItemVisitor } from '../format/log-items.ts'
-import { type GroupPart, groupPartOf, isGroupMark } from '../group-marks.ts'
 
 /** An item of a batch. Keys and values are views of the batch. */
 export type LogItem =
@@ -52,14 +52,14 @@ export class ItemList implements LogItemVisitor {
   }
 }
 
-export const nothingVisitor: LogItemVisitor = { entries() {}, clean() {}, compact() {}, put() {}, delete() {} }
+export const noopVisitor: LogItemVisitor = { entries() {}, clean() {}, compact() {}, put() {}, delete() {} }
 
 /**
  * If the item is an atomic group marker, returns the batch's position in the group. A marker's region id is the group
  * id.
  */
 export function groupPartOfItem(item: LogItem): GroupPart | undefined {
-  return item.type === 'put' && isGroupMark(item.key) ? groupPartOf(item.value) : undefined
+  return item.type === 'put' && isGroupMarker(item.key) ? decodeGroupPart(item.value) : undefined
 }
 
 /** Payloads of the entries of an item, as views of `raw`. Entries that end beyond `raw` are omitted. */

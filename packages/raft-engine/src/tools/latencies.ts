@@ -20,7 +20,7 @@ export interface LatencySummary {
 }
 
 /** A latency histogram with a fixed size of 20 KiB. */
-export class Latencies {
+export class LatencyHistogram {
   readonly #counts = new Float64Array(stepsPerDoubling * doublingCount)
   #count = 0
   #sumUs = 0
@@ -51,12 +51,12 @@ export class Latencies {
   }
 
   /** Returns the percentile for a fraction between 0 and 1. */
-  #percentile(part: number): number {
-    const wanted = Math.ceil(this.#count * part)
+  #percentile(fraction: number): number {
+    const wanted = Math.ceil(this.#count * fraction)
     let seen = 0
     for (let bucket = 0; bucket < this.#counts.length; bucket++) {
       seen += this.#counts[bucket]!
-      if (seen >= wanted && seen > 0) return Math.min(upperEnd(bucket), this.#maxUs)
+      if (seen >= wanted && seen > 0) return Math.min(upperBound(bucket), this.#maxUs)
     }
     return this.#maxUs
   }
@@ -70,7 +70,7 @@ function bucketOf(us: number): number {
   return Math.min(Math.max(bucket, 0), stepsPerDoubling * doublingCount - 1)
 }
 
-function upperEnd(bucket: number): number {
+function upperBound(bucket: number): number {
   const doubling = Math.floor(bucket / stepsPerDoubling) + minDoubling
   return 2 ** doubling * (1 + ((bucket % stepsPerDoubling) + 1) / stepsPerDoubling)
 }

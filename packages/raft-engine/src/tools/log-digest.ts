@@ -29,29 +29,29 @@ export class LogDigest {
     switch (item.type) {
       case 'entries': {
         const lengths = [...item.ends].map((end) => end - item.begin)
-        this.#take(encoder.encode(`entries ${item.regionId} ${item.firstIndex} ${lengths};`))
-        this.#take(raw.subarray(item.begin, item.ends.at(-1)))
+        this.#update(encoder.encode(`entries ${item.regionId} ${item.firstIndex} ${lengths};`))
+        this.#update(raw.subarray(item.begin, item.ends.at(-1)))
         break
       }
       case 'put':
-        this.#take(encoder.encode(`put ${item.regionId} ${item.key.length} ${item.value.length};`))
-        this.#take(item.key)
-        this.#take(item.value)
+        this.#update(encoder.encode(`put ${item.regionId} ${item.key.length} ${item.value.length};`))
+        this.#update(item.key)
+        this.#update(item.value)
         break
       case 'delete':
-        this.#take(encoder.encode(`delete ${item.regionId} ${item.key.length};`))
-        this.#take(item.key)
+        this.#update(encoder.encode(`delete ${item.regionId} ${item.key.length};`))
+        this.#update(item.key)
         break
       case 'compact':
-        this.#take(encoder.encode(`compact ${item.regionId} ${item.index};`))
+        this.#update(encoder.encode(`compact ${item.regionId} ${item.index};`))
         break
       case 'clean':
-        this.#take(encoder.encode(`clean ${item.regionId};`))
+        this.#update(encoder.encode(`clean ${item.regionId};`))
         break
     }
   }
 
-  #take(bytes: Uint8Array): void {
+  #update(bytes: Uint8Array): void {
     this.#crc64 = this.#checksum.crc64(bytes, this.#crc64)
   }
 }

@@ -6,8 +6,8 @@ import { batchSignature } from '../format/batch-writer.ts'
 import { decodeFileHeader, type FileHeader, type HeaderFault, maxFileHeaderBytes } from '../format/file-header.ts'
 import type { LogItemVisitor } from '../format/log-items.ts'
 import { isPadding, paddingEnd } from '../format/padding.ts'
-import type { LogFile } from './log-folder.ts'
-import type { LogToolParts } from './tool-deps.ts'
+import type { LogFile } from './log-listing.ts'
+import type { LogToolContext } from './tool-deps.ts'
 
 /** Size of one read. A larger batch is read on its own. */
 const windowBytes = 1024 * 1024
@@ -27,7 +27,7 @@ export type ScanStop =
 
 /** Read-only sequential scan over the batches of a log file. Needs memory for the largest batch. */
 export class LogFileScan {
-  readonly #deps: LogToolParts
+  readonly #deps: LogToolContext
   readonly #handle: File
   readonly #reader: BatchReader
   /** The part of the file that was read last. It begins at offset `#windowAt`. */
@@ -41,7 +41,7 @@ export class LogFileScan {
   /** Reports version 1 if the header is corrupt. */
   readonly header: FileHeader
 
-  private constructor(deps: LogToolParts, file: LogFile, handle: File, sizeBytes: number, start: Uint8Array) {
+  private constructor(deps: LogToolContext, file: LogFile, handle: File, sizeBytes: number, start: Uint8Array) {
     this.#deps = deps
     this.#handle = handle
     this.#reader = new BatchReader(deps.checksum)
@@ -57,7 +57,7 @@ export class LogFileScan {
     }
   }
 
-  static async open(deps: LogToolParts, file: LogFile): Promise<LogFileScan> {
+  static async open(deps: LogToolContext, file: LogFile): Promise<LogFileScan> {
     const handle = await deps.fs.open(file.path, 'read')
     try {
       const start = new Uint8Array(maxFileHeaderBytes)
@@ -93,7 +93,11 @@ export class LogFileScan {
     if ('fault' in header) return this.#end(header)
     if (header.totalBytes > this.sizeBytes - this.#offset) {
       const rest = this.sizeBytes - this.#offset
-      return this.#end({ fault: 'short', offset: rest, detail: `truncated batch: ${rest} of ${header.totalBytes} bytes` })
+      return this.#end({
+        fault: 'short',
+        offset: rest,
+        detail: `truncated batch: ${rest} of ${header.totalBytes} bytes`,
+      })
     }
     const bytes = await this.read(this.#offset, header.totalBytes)
     const footer = bytes.subarray(header.footerOffset)
@@ -138,7 +142,7 @@ export class LogFileScan {
   }
 
   /** Like {@link read}, but keeps the current window so that the scan can continue without rereading. */
-  async readAside(offset: number, length: number): Promise<Uint8Array> {
+  async readUnbuffered(offset: number, length: number): Promise<Uint8Array> {
     if (this.isInWindow(offset, length)) return this.read(offset, length)
     const bytes = new Uint8Array(Math.min(length, Math.max(this.sizeBytes - offset, 0)))
     return bytes.subarray(0, await this.#handle.readAt(bytes, offset))

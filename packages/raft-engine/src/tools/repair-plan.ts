@@ -5,10 +5,16 @@ import { type LogHole, logHoleCheck } from './check.ts'
 import { examineTail } from './file-tail.ts'
 import { ItemList, type LogItem } from './item-list.ts'
 import { LogFileScan } from './log-file-scan.ts'
-import { type LogFile, listLog, logFileCheck } from './log-folder.ts'
+import { type LogFile, listLog, logFileCheck } from './log-listing.ts'
 import { RegionSpans } from './region-spans.ts'
-import { assertRepairRule, type RepairRule, repairRuleCheck, verdictOn } from './repair-rule.ts'
-import { type LogToolDeps, type LogToolOptions, type LogToolParts, logToolDepsCheck, partsOf } from './tool-deps.ts'
+import { assertRepairRule, findVerdict, type RepairRule, repairRuleCheck } from './repair-rule.ts'
+import {
+  createToolContext,
+  type LogToolContext,
+  type LogToolDeps,
+  type LogToolOptions,
+  logToolDepsCheck,
+} from './tool-deps.ts'
 import { ToolProgress } from './tool-progress.ts'
 
 /**
@@ -47,7 +53,7 @@ export interface RepairPlanOptions extends LogToolOptions {
    * What to do if valid batches follow a corrupt one: `cut` truncates them too, as recovery does, and `skip` removes
    * only the corrupt range. Default: `cut`.
    */
-  readonly damage?: 'cut' | 'skip'
+  readonly onCorruption?: 'cut' | 'skip'
 }
 
 const repairActionCheck = is.variant<RepairAction['kind']>('kind', {
@@ -70,7 +76,7 @@ export const repairPlanCheck = is.having<RepairPlan>({
 })
 const repairPlanOptionsCheck = is.object<RepairPlanOptions>({
   rules: is.optional(is.arrayOf(repairRuleCheck)),
-  damage: is.optional(is.oneOf('cut', 'skip')),
+  onCorruption: is.optional(is.oneOf('cut', 'skip')),
   paths: is.arrayOf(is.string),
   onProgress: is.optional(is.function),
   signal: is.optional(is.abortSignal),
@@ -90,19 +96,24 @@ export async function planRepair(deps: LogToolDeps, options: RepairPlanOptions):
   checkArgument('options', options, repairPlanOptionsCheck)
   const rules = options.rules ?? []
   for (const rule of rules) assertRepairRule(rule)
-  const parts = partsOf(deps)
-  const { files, passedOver, totalBytes } = await listLog(parts.fs, options.paths)
-  const planner = new RepairPlanner(parts, rules, options.damage ?? 'cut', new ToolProgress(options, totalBytes))
-  for (const [place, file] of files.entries()) {
-    await planner.file(file, files[place + 1]?.queue !== file.queue)
+  const context = createToolContext(deps)
+  const { files, skipped, totalBytes } = await listLog(context.fs, options.paths)
+  const planner = new RepairPlanner(
+    context,
+    rules,
+    options.onCorruption ?? 'cut',
+    new ToolProgress(options, totalBytes),
+  )
+  for (const [position, file] of files.entries()) {
+    await planner.file(file, files[position + 1]?.queue !== file.queue)
   }
-  return { ...planner.plan(), setAside: passedOver }
+  return { ...planner.plan(), setAside: skipped }
 }
 
 class RepairPlanner {
-  readonly #deps: LogToolParts
+  readonly #deps: LogToolContext
   readonly #rules: readonly RepairRule[]
-  readonly #damage: 'cut' | 'skip'
+  readonly #onCorruption: 'cut' | 'skip'
   readonly #progress: ToolProgress
   readonly #list = new ItemList()
   readonly #spans: Record<LogQueue, RegionSpans> = { append: new RegionSpans(), rewrite: new RegionSpans() }
@@ -113,10 +124,15 @@ class RepairPlanner {
   #version: FormatVersion = 1
   #unreadable: LogFile | undefined
 
-  constructor(deps: LogToolParts, rules: readonly RepairRule[], damage: 'cut' | 'skip', progress: ToolProgress) {
+  constructor(
+    deps: LogToolContext,
+    rules: readonly RepairRule[],
+    onCorruption: 'cut' | 'skip',
+    progress: ToolProgress,
+  ) {
     this.#deps = deps
     this.#rules = rules
-    this.#damage = damage
+    this.#onCorruption = onCorruption
     this.#progress = progress
   }
 
@@ -165,7 +181,7 @@ class RepairPlanner {
         if ('fault' in raw) {
           actions.push({ kind: 'drop-batch', offset, lengthBytes: batch.header.totalBytes, detail: raw.detail })
         } else {
-          for (const [place, item] of items.entries()) this.#item(scan.file, offset, place, item, actions)
+          for (const [position, item] of items.entries()) this.#item(scan.file, offset, position, item, actions)
         }
         this.#progress.at('read', scan.offset)
         continue
@@ -174,7 +190,7 @@ class RepairPlanner {
       if (stop.kind !== 'batch') return
       const detail = `${stop.fault.fault}: ${stop.fault.detail}`
       const tail = await examineTail(this.#deps, scan, stop.offset)
-      if (tail.kind === 'batches' && this.#damage === 'skip') {
+      if (tail.kind === 'batches' && this.#onCorruption === 'skip') {
         actions.push({ kind: 'skip', offset: stop.offset, lengthBytes: tail.resumesAt - stop.offset, detail })
         scan.resumeAt(tail.resumesAt)
         continue
@@ -185,19 +201,19 @@ class RepairPlanner {
     }
   }
 
-  #item(file: LogFile, offset: number, place: number, item: LogItem, actions: RepairAction[]): void {
+  #item(file: LogFile, offset: number, position: number, item: LogItem, actions: RepairAction[]): void {
     const { queue, path } = file
     const spans = this.#spans[queue]
     const { regionId } = item
     const fit = item.type === 'entries' ? spans.fitOf(item) : undefined
-    const verdict = verdictOn(this.#rules, queue, item, fit)
+    const verdict = findVerdict(this.#rules, queue, item, fit)
     if (verdict === 'drop-incoming') {
-      actions.push({ kind: 'drop-item', offset, item: place, regionId, detail: textOf(item, fit) })
+      actions.push({ kind: 'drop-item', offset, item: position, regionId, detail: describeItem(item, fit) })
       return
     }
     const isHole = fit === 'hole' && queue === 'append'
     if (verdict === 'drop-existing' && spans.spanOf(regionId) !== undefined) {
-      actions.push({ kind: 'drop-existing', offset, item: place, regionId, detail: textOf(item, fit) })
+      actions.push({ kind: 'drop-existing', offset, item: position, regionId, detail: describeItem(item, fit) })
       spans.dropEntries(regionId)
     } else if (isHole && verdict === undefined && item.type === 'entries') {
       const lastGoodIndex = spans.spanOf(regionId)!.last
@@ -207,7 +223,7 @@ class RepairPlanner {
   }
 }
 
-function textOf(item: LogItem, fit: string | undefined): string {
+function describeItem(item: LogItem, fit: string | undefined): string {
   switch (item.type) {
     case 'entries':
       return `region ${item.regionId}, entries ${item.firstIndex} to ${item.firstIndex + item.count - 1}, ${fit}`

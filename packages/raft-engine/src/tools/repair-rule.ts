@@ -87,7 +87,7 @@ export function assertRepairRule(rule: RepairRule): void {
 }
 
 /** Returns the verdict of the first matching rule, or undefined if none matches. `fit` is set only for entries. */
-export function verdictOn(
+export function findVerdict(
   rules: readonly RepairRule[],
   queue: LogQueue,
   item: LogItem,

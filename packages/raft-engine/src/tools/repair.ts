@@ -5,14 +5,20 @@ import { ItemList, type LogItem } from './item-list.ts'
 import { rawOrThrow } from './log-digest.ts'
 import { LogFileOutput } from './log-file-output.ts'
 import { LogFileScan, type ScannedBatch } from './log-file-scan.ts'
-import { directoryOf } from './log-folder.ts'
+import { directoryOf } from './log-listing.ts'
 import { type FileRepair, type RepairAction, type RepairPlan, repairPlanCheck } from './repair-plan.ts'
-import { type LogToolDeps, type LogToolOptions, type LogToolParts, logToolDepsCheck, partsOf } from './tool-deps.ts'
+import {
+  createToolContext,
+  type LogToolContext,
+  type LogToolDeps,
+  type LogToolOptions,
+  logToolDepsCheck,
+} from './tool-deps.ts'
 import { RaftLogChangedError, RaftLogRepairUnresolvedError } from './tool-errors.ts'
 import { ToolProgress } from './tool-progress.ts'
 
 /** Compacting a log to this index drops all its entries. */
-const lastIndexOfAll: LogIndex = Number.MAX_SAFE_INTEGER
+const maxLogIndex: LogIndex = Number.MAX_SAFE_INTEGER
 
 export interface RepairReport {
   /** The files that were changed or renamed, and where each original file is now. */
@@ -46,8 +52,8 @@ export async function applyRepair(
     const text = `region ${hole.regionId} has no entries between ${hole.lastGoodIndex} and ${hole.nextIndex}`
     throw new RaftLogRepairUnresolvedError(plan.unresolved.length, text)
   }
-  const parts = partsOf(deps)
-  const { fs } = parts
+  const context = createToolContext(deps)
+  const { fs } = context
   const touched = [...plan.files.map(({ file }) => file), ...plan.setAside]
   const directories = [...new Set(touched.map(({ path }) => directoryOf(path)))]
   const locks: FileLock[] = []
@@ -58,11 +64,11 @@ export async function applyRepair(
       if (status?.sizeBytes !== file.sizeBytes) throw new RaftLogChangedError(file.path)
     }
     try {
-      await writeRepaired(parts, plan, options)
+      await writeRepaired(context, plan, options)
       for (const directory of directories) await fs.syncDirectory(directory)
-      return { changed: await exchange(fs, plan) }
+      return { changed: await swapFiles(fs, plan) }
     } catch (error) {
-      await removeDrafts(fs, plan.files)
+      await removeTempFiles(fs, plan.files)
       throw error
     }
   } finally {
@@ -71,12 +77,12 @@ export async function applyRepair(
 }
 
 /** Temporary path of the repaired file. A leftover from a crash is overwritten. */
-function draftOf(path: string): string {
+function tempPath(path: string): string {
   return `${path}.repair`
 }
 
 async function writeRepaired(
-  deps: LogToolParts,
+  deps: LogToolContext,
   { files }: RepairPlan,
   options: Pick<LogToolOptions, 'onProgress' | 'signal'>,
 ): Promise<void> {
@@ -86,25 +92,25 @@ async function writeRepaired(
   )
   const rewriter = new BatchRewriter(deps)
   for (const repair of files) {
-    await writeDraft(deps, rewriter, repair, progress)
+    await writeTempFile(deps, rewriter, repair, progress)
     progress.fileDone('write', repair.file.sizeBytes)
   }
 }
 
-async function removeDrafts(fs: FileSystem, files: readonly FileRepair[]): Promise<void> {
+async function removeTempFiles(fs: FileSystem, files: readonly FileRepair[]): Promise<void> {
   for (const { file } of files) {
-    const draft = draftOf(file.path)
-    if ((await fs.stat(draft)) !== undefined) await fs.remove(draft)
+    const temp = tempPath(file.path)
+    if ((await fs.stat(temp)) !== undefined) await fs.remove(temp)
   }
 }
 
-async function writeDraft(
-  deps: LogToolParts,
+async function writeTempFile(
+  deps: LogToolContext,
   rewriter: BatchRewriter,
   { file, version, actions }: FileRepair,
   progress: ToolProgress,
 ): Promise<void> {
-  const output = await LogFileOutput.create(deps.fs, draftOf(file.path))
+  const output = await LogFileOutput.create(deps.fs, tempPath(file.path))
   try {
     await output.write(encodeFileHeader(version))
     if (actions[0]?.kind !== 'empty') {
@@ -137,21 +143,21 @@ async function writeBatches(
     const from = next
     const offset = batch === undefined ? scan.offset : batch.offset
     while (next < actions.length && actions[next]!.offset === offset) next++
-    const here = actions.slice(from, next)
+    const currentActions = actions.slice(from, next)
     if (batch === undefined) {
-      const [action] = here
+      const [action] = currentActions
       if (action?.kind !== 'skip') break
       scan.resumeAt(action.offset + action.lengthBytes)
       continue
     }
-    const bytes = here.length === 0 ? batch.bytes : repaired(scan, rewriter, batch, items, here)
+    const bytes = currentActions.length === 0 ? batch.bytes : repairBatch(scan, rewriter, batch, items, currentActions)
     if (bytes !== undefined) await output.write(bytes)
     progress.at('write', scan.offset)
   }
   if (next < actions.length) throw new RaftLogChangedError(scan.file.path)
 }
 
-function repaired(
+function repairBatch(
   scan: LogFileScan,
   rewriter: BatchRewriter,
   batch: ScannedBatch,
@@ -159,26 +165,26 @@ function repaired(
   actions: readonly RepairAction[],
 ): Uint8Array | undefined {
   if (actions[0]!.kind === 'drop-batch') return undefined
-  const kept = items.flatMap((item, place): LogItem[] => {
-    const own = actions.filter((action) => 'item' in action && action.item === place)
+  const kept = items.flatMap((item, position): LogItem[] => {
+    const own = actions.filter((action) => 'item' in action && action.item === position)
     if (own.some(({ kind }) => kind === 'drop-item')) return []
-    const drop: LogItem = { type: 'compact', regionId: item.regionId, index: lastIndexOfAll }
+    const drop: LogItem = { type: 'compact', regionId: item.regionId, index: maxLogIndex }
     return own.length === 0 ? [item] : [drop, item]
   })
   const raw = rawOrThrow(scan.entriesOf(batch), scan.file.path, batch.offset)
-  return rewriter.assembled(kept, raw, batch.header.compression, scan.header.version, scan.file.seq)
+  return rewriter.assemble(kept, raw, batch.header.compression, scan.header.version, scan.file.seq)
 }
 
 /** Replaces the old files with the new ones, and renames the files that are set aside. Rolls back on failure. */
-async function exchange(fs: FileSystem, { files, setAside }: RepairPlan): Promise<RepairReport['changed']> {
+async function swapFiles(fs: FileSystem, { files, setAside }: RepairPlan): Promise<RepairReport['changed']> {
   const changed: { path: string; backup: string }[] = []
   try {
     for (const { file } of files) {
       const { path } = file
       const backup = await freeName(fs, `${path}.bak`)
-      await keep(fs, path, backup)
+      await backUp(fs, path, backup)
       await fs.syncDirectory(directoryOf(path))
-      await fs.rename(draftOf(path), path)
+      await fs.rename(tempPath(path), path)
       changed.push({ path, backup })
       await fs.syncDirectory(directoryOf(path))
     }
@@ -199,7 +205,7 @@ async function exchange(fs: FileSystem, { files, setAside }: RepairPlan): Promis
 }
 
 /** Hard-links a file, or makes a durable copy if the file system does not support links. */
-async function keep(fs: FileSystem, path: string, backup: string): Promise<void> {
+async function backUp(fs: FileSystem, path: string, backup: string): Promise<void> {
   if (fs.supports.link) return fs.link(path, backup)
   const source = await fs.open(path, 'read')
   try {

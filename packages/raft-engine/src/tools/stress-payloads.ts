@@ -1,4 +1,4 @@
-import { below, is, type Random } from '@stratakv/core'
+import { is, type Random, randomBelow } from '@stratakv/core'
 
 export type StressPayloads = 'unique' | 'repeated'
 
@@ -13,21 +13,21 @@ export function stressPayloads(
   const { payloads, entryBytes, entryCount } = options
   const bytes = entryBytes * entryCount
   const isRepeated = payloads === 'repeated'
-  const pool = noise(random, isRepeated ? bytes : Math.max(minPoolBytes, 4 * bytes))
+  const pool = randomPayload(random, isRepeated ? bytes : Math.max(minPoolBytes, 4 * bytes))
   let at = 0
   return () => {
     // Take consecutive slices. At the end of the pool, restart at a random offset so that nearby batches share no
     // bytes.
-    if (at + bytes > pool.length) at = isRepeated ? 0 : below(random, bytes + 1)
-    const stretch = pool.subarray(at, at + bytes)
+    if (at + bytes > pool.length) at = isRepeated ? 0 : randomBelow(random, bytes + 1)
+    const slice = pool.subarray(at, at + bytes)
     at += bytes
     return Array.from({ length: entryCount }, (_, entry) =>
-      stretch.subarray(entry * entryBytes, (entry + 1) * entryBytes),
+      slice.subarray(entry * entryBytes, (entry + 1) * entryBytes),
     )
   }
 }
 
-function noise(random: Random, lengthBytes: number): Uint8Array {
+function randomPayload(random: Random, lengthBytes: number): Uint8Array {
   const words = Uint32Array.from({ length: Math.ceil(lengthBytes / 4) }, () => random.uint32())
   return new Uint8Array(words.buffer, 0, lengthBytes)
 }

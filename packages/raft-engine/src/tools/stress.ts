@@ -1,5 +1,4 @@
 import {
-  below,
   type Clock,
   checkArgument,
   type Instant,
@@ -8,11 +7,12 @@ import {
   type RaftLogEngine,
   type Random,
   type RegionId,
+  randomBelow,
   StrataError,
   sleep,
   withDefaults,
 } from '@stratakv/core'
-import { Latencies, type LatencySummary } from './latencies.ts'
+import { LatencyHistogram, type LatencySummary } from './latencies.ts'
 import { type StressPayloads, stressPayloads, stressPayloadsCheck } from './stress-payloads.ts'
 
 /** Options of the stress test. The defaults are those of the Rust engine's `stress` program. */
@@ -64,7 +64,7 @@ export interface StressDeps {
 }
 
 /** Results of all writers, or of all readers. */
-export interface StressSide {
+export interface StressRoleStats {
   readonly latency: LatencySummary
   readonly perSecond: number
   /** Count of the slowest writer or reader, divided by that of the fastest. 1 means that all got the same share. */
@@ -74,9 +74,9 @@ export interface StressSide {
 export interface StressReport {
   readonly elapsedMs: number
   /** How fast batches were written. */
-  readonly write: StressSide
+  readonly write: StressRoleStats
   /** How fast entries were read. */
-  readonly read: StressSide
+  readonly read: StressRoleStats
   /** Total size of the payloads. */
   readonly payloadBytes: number
   /** Size of the batches in the log. */
@@ -99,7 +99,7 @@ export class StressOptionsError extends StrataError {
   }
 }
 
-type Settled = Required<Omit<StressOptions, 'signal' | 'onProgress' | 'compactCount'>> &
+type ResolvedOptions = Required<Omit<StressOptions, 'signal' | 'onProgress' | 'compactCount'>> &
   Pick<StressOptions, 'signal' | 'onProgress' | 'compactCount'>
 
 const defaults = {
@@ -154,7 +154,7 @@ const stressDepsCheck = is.object<StressDeps>({ engine: is.raftLogEngine, clock:
 export async function stressRaftLog(deps: StressDeps, options: StressOptions = {}): Promise<StressReport> {
   checkArgument('deps', deps, stressDepsCheck)
   checkArgument('options', options, stressOptionsCheck)
-  return new Stress(deps, settledOptions(options)).run()
+  return new Stress(deps, resolveOptions(options)).run()
 }
 
 /**
@@ -164,37 +164,37 @@ export async function stressRaftLog(deps: StressDeps, options: StressOptions = {
  */
 export function checkStressOptions(options: StressOptions): void {
   checkArgument('options', options, stressOptionsCheck)
-  settledOptions(options)
+  resolveOptions(options)
 }
 
-function settledOptions(options: StressOptions): Settled {
-  const settled = withDefaults<Settled>(defaults, options)
-  assertOptions(settled)
-  return settled
+function resolveOptions(options: StressOptions): ResolvedOptions {
+  const resolved = withDefaults<ResolvedOptions>(defaults, options)
+  assertOptions(resolved)
+  return resolved
 }
 
 class Stress {
   readonly #engine: RaftLogEngine
   readonly #clock: Clock
   readonly #random: Random
-  readonly #options: Settled
+  readonly #options: ResolvedOptions
   readonly #startedAt: Instant
-  readonly #writes = new Latencies()
-  readonly #reads = new Latencies()
+  readonly #writes = new LatencyHistogram()
+  readonly #reads = new LatencyHistogram()
   readonly #writerCounts: number[]
   readonly #readerCounts: number[]
-  #isOver = false
+  #isStopped = false
   /** Number of batches that were started. `#doneCount` counts those that are written. */
   #batchCount = 0
   #doneCount = 0
-  #toldAt = 0
+  #reportedAt = 0
   #writtenBytes = 0
   #payloadBytes = 0
   #purgeCount = 0
   #purgeMaxMs = 0
   #compactedCount = 0
 
-  constructor({ engine, clock, random }: StressDeps, options: Settled) {
+  constructor({ engine, clock, random }: StressDeps, options: ResolvedOptions) {
     this.#engine = engine
     this.#clock = clock
     this.#random = random
@@ -209,20 +209,20 @@ class Stress {
     const writers = this.#writerCounts.map(async (_, writer) => {
       await this.#write(writer)
       // When all writers are done, readers and purges end too.
-      if (--writersLeft === 0) this.#isOver = true
+      if (--writersLeft === 0) this.#isStopped = true
     })
     const readers = this.#readerCounts.map((_, reader) => this.#read(reader))
     // The first failure stops all tasks. Each still finishes its current operation.
     const parts = [...writers, ...readers, this.#purge()].map((part) =>
       part.catch((error: unknown) => {
-        this.#isOver = true
+        this.#isStopped = true
         return { error }
       }),
     )
     const failed = (await Promise.all(parts)).find((part) => part !== undefined)
     if (failed !== undefined) throw failed.error
     const elapsedMs = this.#elapsedMs()
-    const sideOf = (latencies: Latencies, counts: readonly number[]): StressSide => {
+    const summarize = (latencies: LatencyHistogram, counts: readonly number[]): StressRoleStats => {
       const latency = latencies.summary()
       const [least, most] = [Math.min(...counts), Math.max(...counts)]
       return {
@@ -233,8 +233,8 @@ class Stress {
     }
     return {
       elapsedMs,
-      write: sideOf(this.#writes, this.#writerCounts),
-      read: sideOf(this.#reads, this.#readerCounts),
+      write: summarize(this.#writes, this.#writerCounts),
+      read: summarize(this.#reads, this.#readerCounts),
       payloadBytes: this.#payloadBytes,
       writtenBytes: this.#writtenBytes,
       purge: { count: this.#purgeCount, maxMs: this.#purgeMaxMs, compactedCount: this.#compactedCount },
@@ -246,10 +246,10 @@ class Stress {
     const { regionCount, writerCount, batchRegionCount, sync, writeRate } = this.#options
     const payloads = stressPayloads(this.#random, this.#options)
     const own = Math.floor((regionCount - writer - 1) / writerCount) + 1
-    const pace = this.#pace(writeRate)
+    const throttle = this.#throttle(writeRate)
     while (!this.#hasEnded() && this.#batchCount < this.#options.maxBatchCount) {
       this.#batchCount++
-      const first = below(this.#random, own)
+      const first = randomBelow(this.#random, own)
       const changes: RaftLogChange[] = []
       for (let step = 0; step < batchRegionCount; step++) {
         changes.push(...this.#changesOf(1 + writer + ((first + step) % own) * writerCount, payloads()))
@@ -261,8 +261,8 @@ class Stress {
       this.#writes.add((this.#clock.now() - startedAt) * 1000)
       this.#writerCounts[writer]!++
       this.#doneCount++
-      this.#tell()
-      await pace()
+      this.#reportProgress()
+      await throttle()
     }
   }
 
@@ -278,9 +278,9 @@ class Stress {
   }
 
   async #read(reader: number): Promise<void> {
-    const pace = this.#pace(this.#options.readRate)
+    const throttle = this.#throttle(this.#options.readRate)
     while (!this.#hasEnded()) {
-      const regionId = 1 + below(this.#random, this.#options.regionCount)
+      const regionId = 1 + randomBelow(this.#random, this.#options.regionCount)
       const index = this.#engine.lastIndex(regionId)
       if (index !== undefined) {
         const startedAt = this.#clock.now()
@@ -289,7 +289,7 @@ class Stress {
         this.#readerCounts[reader]!++
       }
       // A cached entry is returned synchronously. This await lets the writers run.
-      await (index === undefined ? sleep(this.#clock, 1) : pace())
+      await (index === undefined ? sleep(this.#clock, 1) : throttle())
     }
   }
 
@@ -305,10 +305,10 @@ class Stress {
       }
       nextMs += purgeIntervalMs
       const startedAt = this.#clock.now()
-      const asked = await this.#engine.purge()
+      const regionsToCompact = await this.#engine.purge()
       this.#purgeCount++
       this.#purgeMaxMs = Math.max(this.#purgeMaxMs, this.#clock.now() - startedAt)
-      const changes = asked.flatMap((regionId): RaftLogChange[] => {
+      const changes = regionsToCompact.flatMap((regionId): RaftLogChange[] => {
         const [first, last] = [this.#engine.firstIndex(regionId), this.#engine.lastIndex(regionId)]
         if (first === undefined || last === undefined) return []
         return [{ type: 'compact', regionId, index: first + Math.floor((last - first) * compactFactor) }]
@@ -319,8 +319,8 @@ class Stress {
   }
 
   #hasEnded(): boolean {
-    if (this.#elapsedMs() >= this.#options.timeMs || this.#options.signal?.aborted === true) this.#isOver = true
-    return this.#isOver
+    if (this.#elapsedMs() >= this.#options.timeMs || this.#options.signal?.aborted === true) this.#isStopped = true
+    return this.#isStopped
   }
 
   #elapsedMs(): number {
@@ -331,7 +331,7 @@ class Stress {
    * Returns a function that waits until the next operation is due. Without a rate, it only yields to the event loop
    * periodically.
    */
-  #pace(perSecond: number): () => Promise<void> {
+  #throttle(perSecond: number): () => Promise<void> {
     let due = this.#elapsedMs()
     let yieldedAt = due
     return async () => {
@@ -346,16 +346,16 @@ class Stress {
     }
   }
 
-  #tell(): void {
+  #reportProgress(): void {
     const elapsedMs = this.#elapsedMs()
-    if (elapsedMs - this.#toldAt < progressIntervalMs) return
-    this.#toldAt = elapsedMs
+    if (elapsedMs - this.#reportedAt < progressIntervalMs) return
+    this.#reportedAt = elapsedMs
     this.#options.onProgress?.({ elapsedMs, batchCount: this.#doneCount })
   }
 }
 
-function assertOptions(options: Settled): void {
-  const wholes = {
+function assertOptions(options: ResolvedOptions): void {
+  const integerMinimums = {
     regionCount: 1,
     writerCount: 1,
     readerCount: 0,
@@ -364,7 +364,7 @@ function assertOptions(options: Settled): void {
     batchRegionCount: 1,
     compactCount: 1,
   } as const
-  for (const [name, min] of Object.entries(wholes) as [keyof typeof wholes, number][]) {
+  for (const [name, min] of Object.entries(integerMinimums) as [keyof typeof integerMinimums, number][]) {
     const value = options[name]
     if (value !== undefined && !(Number.isSafeInteger(value) && value >= min)) {
       throw new StressOptionsError(name, `${value} is not an integer of at least ${min}`)

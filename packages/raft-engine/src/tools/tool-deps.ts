@@ -30,14 +30,14 @@ export interface LogToolOptions {
 const maxRewriteBytes = 2 ** 32 - 65536
 
 /** Internal state shared by the tools. */
-export interface LogToolParts {
+export interface LogToolContext {
   readonly fs: FileSystem
   readonly checksum: Checksum
   readonly compressor: Compressor
   readonly createKernels: () => Kernels
 }
 
-export function partsOf({ fileSystem }: LogToolDeps): LogToolParts {
+export function createToolContext({ fileSystem }: LogToolDeps): LogToolContext {
   return {
     fs: fileSystem,
     checksum: createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),

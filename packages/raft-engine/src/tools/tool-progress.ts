@@ -4,7 +4,7 @@ import type { LogToolOptions, LogToolProgress } from './tool-deps.ts'
 export class ToolProgress {
   readonly #options: Pick<LogToolOptions, 'onProgress' | 'signal'>
   readonly #totalBytes: number
-  #behindBytes = 0
+  #completedBytes = 0
 
   constructor(options: Pick<LogToolOptions, 'onProgress' | 'signal'>, totalBytes: number) {
     this.#options = options
@@ -14,16 +14,16 @@ export class ToolProgress {
   /** Reports progress within the current file. Throws if the operation was aborted. */
   at(phase: LogToolProgress['phase'], offset: number): void {
     this.#options.signal?.throwIfAborted()
-    this.#tell(phase, this.#behindBytes + offset)
+    this.#report(phase, this.#completedBytes + offset)
   }
 
   fileDone(phase: LogToolProgress['phase'], fileBytes: number): void {
     this.#options.signal?.throwIfAborted()
-    this.#behindBytes += fileBytes
-    this.#tell(phase, this.#behindBytes)
+    this.#completedBytes += fileBytes
+    this.#report(phase, this.#completedBytes)
   }
 
-  #tell(phase: LogToolProgress['phase'], doneBytes: number): void {
+  #report(phase: LogToolProgress['phase'], doneBytes: number): void {
     this.#options.onProgress?.({
       phase,
       doneBytes: Math.min(doneBytes, this.#totalBytes),

@@ -1,5 +1,5 @@
-import { below, FileIoError, NoSpaceError, RaftLogPoisonedError } from '@stratakv/core'
-import { describeRaftLog, NaiveRaftLog, RaftLogDice } from '@stratakv/core/compliance'
+import { FileIoError, NoSpaceError, RaftLogPoisonedError, randomBelow } from '@stratakv/core'
+import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/core/compliance'
 import { type FileOperation, faultyFileSystem, forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { openRaftEngine } from '../../src/index.ts'
@@ -25,42 +25,44 @@ const isTyped = (error: unknown): boolean =>
   error instanceof NoSpaceError || error instanceof FileIoError || error instanceof RaftLogPoisonedError
 
 describe('an I/O error at any call', () => {
-  it('leaves the log readable, throws a typed error, and keeps acknowledged writes', { timeout: 3_600_000 }, async () => {
+  it('leaves the log readable, throws a typed error, and keeps acknowledged writes', {
+    timeout: 3_600_000,
+  }, async () => {
     await forSeeds(seedCount, async (seed, random) => {
       const options = anyOptions(random.fork('options'))
       const faults = random.fork('faults')
       const disk = newDisk(seed)
       const fileSystem = faultyFileSystem(disk, { random: faults })
       const engine = await openRaftEngine({ fileSystem, clock }, options)
-      const dice = new RaftLogDice(seed)
-      const twin = new NaiveRaftLog()
-      const operation = failing[below(faults, failing.length)]!
+      const generator = new RaftLogGenerator(seed)
+      const model = new ReferenceRaftLog()
+      const operation = failing[randomBelow(faults, failing.length)]!
       const armed = fileSystem.arm({
         on: operation,
-        nth: 1 + below(faults, 40),
-        times: 1 + below(faults, 3),
-        fault: { type: 'error', errno: below(faults, 2) === 0 ? 'ENOSPC' : 'EIO' },
+        nth: 1 + randomBelow(faults, 40),
+        times: 1 + randomBelow(faults, 3),
+        fault: { type: 'error', errno: randomBelow(faults, 2) === 0 ? 'ENOSPC' : 'EIO' },
       })
       /** The log with the first write whose result is unknown. That write may or may not be there when the log is opened again. */
-      let inDoubt: NaiveRaftLog | undefined
+      let inDoubt: ReferenceRaftLog | undefined
       for (let count = 0; count < writeCount; count++) {
-        const changes = dice.changes(twin)
-        const after = twin.copy()
+        const changes = generator.changes(model)
+        const after = model.copy()
         const fits = after.write(changes)
         try {
-          await engine.write(changes, { sync: dice.below(2) === 0 })
-          twin.write(changes)
+          await engine.write(changes, { sync: generator.below(2) === 0 })
+          model.write(changes)
         } catch (error) {
           if (fits && !isTyped(error)) throw error
           if (fits && inDoubt === undefined && error instanceof RaftLogPoisonedError) inDoubt = after
         }
-        if (dice.below(6) === 0) {
+        if (generator.below(6) === 0) {
           await engine.purge().catch((error: unknown) => {
             if (!isTyped(error)) throw error
           })
         }
         if (armed.firedCount > 0 || count % 20 === 0) {
-          expect([operation, ...(await describeRaftLog(engine))]).toEqual([operation, ...twin.describe()])
+          expect([operation, ...(await describeRaftLog(engine))]).toEqual([operation, ...model.describe()])
         }
       }
       await engine.close().catch((error: unknown) => {
@@ -69,9 +71,9 @@ describe('an I/O error at any call', () => {
       armed.disarm()
       const again = await openRaftEngine({ fileSystem: disk, clock }, options)
       const found = await describeRaftLog(again)
-      const possible = [twin, ...(inDoubt === undefined ? [] : [inDoubt])].map((state) => state.describe())
+      const possible = [model, ...(inDoubt === undefined ? [] : [inDoubt])].map((state) => state.describe())
       if (!possible.some((state) => state.join('\n') === found.join('\n')))
-        expect([operation, ...found]).toEqual([operation, ...twin.describe()])
+        expect([operation, ...found]).toEqual([operation, ...model.describe()])
       await again.close()
     })
   })
@@ -84,7 +86,7 @@ describe('an I/O error at any call', () => {
       const engine = await openRaftEngine({ fileSystem, clock }, options)
       // The group's write fails, then the second of the individual retries.
       fileSystem.arm({ on: 'write', nth: 1, times: 1, fault: { type: 'error', errno: 'ENOSPC' } })
-      const second = 1 + below(random, 5)
+      const second = 1 + randomBelow(random, 5)
       fileSystem.arm({ on: 'write', nth: second, times: 1, fault: { type: 'error', errno: 'ENOSPC' } })
       const outcomes = await Promise.allSettled(
         Array.from({ length: 5 }, (_, at) =>

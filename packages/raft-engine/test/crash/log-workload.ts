@@ -1,5 +1,5 @@
-import { below, KiB, type Random, seededRandom, systemClock } from '@stratakv/core'
-import { describeRaftLog, NaiveRaftLog, RaftLogDice } from '@stratakv/core/compliance'
+import { KiB, type Random, randomBelow, seededRandom, systemClock } from '@stratakv/core'
+import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/core/compliance'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { openRaftEngine, type RaftEngine, type RaftEngineOptions } from '../../src/index.ts'
 
@@ -7,27 +7,27 @@ export const clock = systemClock()
 
 /** Random options with small limits, so that a few hundred small writes lead to every kind of file, batch and purge. */
 export function anyOptions(random: Random): RaftEngineOptions {
-  const formatVersion = below(random, 3) === 0 ? 1 : 2
-  const enableLogRecycle = formatVersion === 2 && below(random, 3) > 0
-  const targetFileSize = [KiB(1), KiB(2), KiB(6)][below(random, 3)]!
+  const formatVersion = randomBelow(random, 3) === 0 ? 1 : 2
+  const enableLogRecycle = formatVersion === 2 && randomBelow(random, 3) > 0
+  const targetFileSize = [KiB(1), KiB(2), KiB(6)][randomBelow(random, 3)]!
   return {
     directory: '/log',
     formatVersion,
     enableLogRecycle,
-    prefillForRecycle: enableLogRecycle && below(random, 3) === 0,
+    prefillForRecycle: enableLogRecycle && randomBelow(random, 3) === 0,
     prefillLimit: targetFileSize * 2,
     targetFileSize,
-    purgeThreshold: targetFileSize * (2 + below(random, 3)),
+    purgeThreshold: targetFileSize * (2 + randomBelow(random, 3)),
     purgeRewriteThreshold: targetFileSize,
-    purgeRewriteGarbageRatio: [0, 0.3, 0.6][below(random, 3)]!,
-    batchCompressionThreshold: [0, 64, KiB(8)][below(random, 3)]!,
-    bytesPerSync: [0, KiB(1), KiB(8)][below(random, 3)]!,
-    readCacheSize: [0, KiB(4)][below(random, 2)]!,
+    purgeRewriteGarbageRatio: [0, 0.3, 0.6][randomBelow(random, 3)]!,
+    batchCompressionThreshold: [0, 64, KiB(8)][randomBelow(random, 3)]!,
+    bytesPerSync: [0, KiB(1), KiB(8)][randomBelow(random, 3)]!,
+    readCacheSize: [0, KiB(4)][randomBelow(random, 2)]!,
   }
 }
 
 /** The contents of the log after each write, and how many of the writes are durable. */
-export class WrittenStates {
+class WrittenStates {
   /** `states[n]` are the contents after the first `n` writes. */
   readonly states: string[] = ['']
   /** Number of writes that are synced, by themselves or together with a later one. */
@@ -64,13 +64,13 @@ export interface StateBounds {
  */
 export class LogWorkload {
   readonly written = new WrittenStates()
-  #twin = new NaiveRaftLog()
+  #model = new ReferenceRaftLog()
   /** The model after each write. */
-  readonly #twins = [new NaiveRaftLog()]
-  readonly #dice: RaftLogDice
+  readonly #models = [new ReferenceRaftLog()]
+  readonly #generator: RaftLogGenerator
 
   constructor(seed: number) {
-    this.#dice = new RaftLogDice(seed)
+    this.#generator = new RaftLogGenerator(seed)
   }
 
   /**
@@ -79,16 +79,16 @@ export class LogWorkload {
   async round(engine: RaftEngine): Promise<void> {
     const { written } = this
     const running: Promise<unknown>[] = []
-    for (let count = 1 + this.#dice.below(4); count > 0; count--) {
-      const changes = this.#dice.changes(this.#twin)
-      const sync = this.#dice.below(3) === 0
+    for (let count = 1 + this.#generator.below(4); count > 0; count--) {
+      const changes = this.#generator.changes(this.#model)
+      const sync = this.#generator.below(3) === 0
       const write = engine.write(changes, { sync })
-      if (!this.#twin.write(changes)) {
+      if (!this.#model.write(changes)) {
         running.push(write.catch(() => {}))
         continue
       }
-      written.states.push(this.#twin.describe().join('\n'))
-      this.#twins.push(this.#twin.copy())
+      written.states.push(this.#model.describe().join('\n'))
+      this.#models.push(this.#model.copy())
       const order = written.states.length - 1
       running.push(
         write.then(() => {
@@ -96,19 +96,19 @@ export class LogWorkload {
         }),
       )
     }
-    if (this.#dice.below(5) === 0) running.push(engine.purge())
-    if (this.#dice.below(10) === 0) running.push(engine.sync())
+    if (this.#generator.below(5) === 0) running.push(engine.purge())
+    if (this.#generator.below(10) === 0) running.push(engine.sync())
     for (const outcome of await Promise.allSettled(running)) {
       if (outcome.status === 'rejected') throw outcome.reason
     }
   }
 
   /** Resumes after a power failure that preserved only the first `count` writes. */
-  goOnBehind(count: number): void {
+  resumeAfter(count: number): void {
     this.written.states.length = count + 1
     this.written.syncedCount = count
-    this.#twins.length = count + 1
-    this.#twin = this.#twins[count]!.copy()
+    this.#models.length = count + 1
+    this.#model = this.#models[count]!.copy()
   }
 }
 

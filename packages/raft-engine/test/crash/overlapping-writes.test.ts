@@ -1,5 +1,4 @@
 import {
-  below,
   type Clock,
   FileIoError,
   KiB,
@@ -7,9 +6,10 @@ import {
   type RaftLogChange,
   RaftLogPoisonedError,
   type Random,
+  randomBelow,
   systemClock,
 } from '@stratakv/core'
-import { describeRaftLog, NaiveRaftLog, RaftLogDice } from '@stratakv/core/compliance'
+import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/core/compliance'
 import type { MemoryDisk } from '@stratakv/memory'
 import { faultyFileSystem, forSeeds, InterceptedFileSystem } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -25,11 +25,11 @@ const writeCount = 150
  */
 function unsteadyClock(random: Random): Clock {
   let now = 0
-  return { ...systemClock(), now: () => (now += below(random, 2) * (1 + below(random, 100))) }
+  return { ...systemClock(), now: () => (now += randomBelow(random, 2) * (1 + randomBelow(random, 100))) }
 }
 
-async function turns(count: number): Promise<void> {
-  for (let turn = 0; turn < count; turn++) await undefined
+async function waitTicks(count: number): Promise<void> {
+  for (let tick = 0; tick < count; tick++) await undefined
 }
 
 describe('concurrent writes', () => {
@@ -41,53 +41,53 @@ describe('concurrent writes', () => {
       const fileSystem = faultyFileSystem(disk, { random: faults })
       const clock = unsteadyClock(random.fork('clock'))
       const engine = await openRaftEngine({ fileSystem, clock }, options)
-      const dice = new RaftLogDice(seed)
+      const generator = new RaftLogGenerator(seed)
       /** The log as it would be if all writes so far succeeded. */
-      const hoped = new NaiveRaftLog()
+      const hoped = new ReferenceRaftLog()
       const calls: { changes: readonly RaftLogChange[]; done: Promise<PromiseSettledResult<number>> }[] = []
       for (let count = 0; count < writeCount; count++) {
-        const changes = dice.changes(hoped)
+        const changes = generator.changes(hoped)
         hoped.write(changes)
-        const settled = Promise.allSettled([engine.write(changes, { sync: dice.below(2) === 0 })])
+        const settled = Promise.allSettled([engine.write(changes, { sync: generator.below(2) === 0 })])
         calls.push({ changes, done: settled.then(([outcome]) => outcome) })
         if (count % 30 === 10) {
-          const errno = below(faults, 2) === 0 ? 'ENOSPC' : 'EIO'
-          const on = (['write', 'write', 'sync', 'truncate'] as const)[below(faults, 4)]!
+          const errno = randomBelow(faults, 2) === 0 ? 'ENOSPC' : 'EIO'
+          const on = (['write', 'write', 'sync', 'truncate'] as const)[randomBelow(faults, 4)]!
           fileSystem.arm({
             on,
-            nth: 1 + below(faults, 3),
-            times: 1 + below(faults, 2),
+            nth: 1 + randomBelow(faults, 3),
+            times: 1 + randomBelow(faults, 2),
             fault: { type: 'error', errno },
           })
         }
-        if (dice.below(3) === 0) await turns(dice.below(12))
-        if (dice.below(12) === 0) await calls[dice.below(calls.length)]!.done
-        if (dice.below(20) === 0) void engine.purge().catch(() => {})
+        if (generator.below(3) === 0) await waitTicks(generator.below(12))
+        if (generator.below(12) === 0) await calls[generator.below(calls.length)]!.done
+        if (generator.below(20) === 0) void engine.purge().catch(() => {})
       }
-      const twin = new NaiveRaftLog()
-      let inDoubt: NaiveRaftLog | undefined
+      const model = new ReferenceRaftLog()
+      let inDoubt: ReferenceRaftLog | undefined
       for (const { changes, done } of calls) {
         const outcome = await done
-        const after = twin.copy()
+        const after = model.copy()
         const fits = after.write(changes)
         if (outcome.status === 'fulfilled') {
           expect(fits).toBe(true)
-          twin.write(changes)
+          model.write(changes)
           continue
         }
         const { reason } = outcome
         const isOfDisk = [NoSpaceError, FileIoError, RaftLogPoisonedError].some((kind) => reason instanceof kind)
         if (fits && !isOfDisk) throw reason
         if (reason instanceof RaftLogPoisonedError && fits) {
-          inDoubt ??= twin.copy()
+          inDoubt ??= model.copy()
           inDoubt.write(changes)
         }
       }
-      expect(await describeRaftLog(engine)).toEqual(twin.describe())
+      expect(await describeRaftLog(engine)).toEqual(model.describe())
       await engine.close().catch(() => {})
       if (inDoubt === undefined) {
         const again = await openRaftEngine({ fileSystem: disk, clock }, options)
-        expect(await describeRaftLog(again)).toEqual(twin.describe())
+        expect(await describeRaftLog(again)).toEqual(model.describe())
         await again.close()
       }
     })
@@ -107,16 +107,16 @@ describe('concurrent writes', () => {
       const fileSystem = new InterceptedFileSystem(disk, async (_call, run) => {
         const result = await run()
         // Delay some disk calls so that more writes arrive meanwhile.
-        await turns(below(cuts, 30))
-        if (below(cuts, 10) === 0) cut()
+        await waitTicks(randomBelow(cuts, 30))
+        if (randomBelow(cuts, 10) === 0) cut()
         return result
       })
       const engine = await openRaftEngine({ fileSystem, clock: unsteadyClock(random.fork('clock')) }, options)
       const running: Promise<void>[] = []
       for (let round = 0; round < 40; round++) {
         running.push(workload.round(engine))
-        await turns(below(cuts, 20))
-        if (below(cuts, 3) > 0) continue
+        await waitTicks(randomBelow(cuts, 20))
+        if (randomBelow(cuts, 3) > 0) continue
         await Promise.all(running.splice(0))
         for (const { disk: clone, ...bounds } of clones.splice(0)) await workload.written.check(clone, options, bounds)
       }
@@ -159,13 +159,13 @@ describe('a group that fails while the next is being assembled', () => {
   it('revalidates the writes that depended on it', async () => {
     const { engine, go } = await held(true)
     const first = engine.write([append(1, 1)], synced)
-    await turns(20)
+    await waitTicks(20)
     const outcomes = Promise.allSettled([
       first,
       engine.write([append(1, 2)], synced),
       engine.write([append(2, 1)], synced),
     ])
-    await turns(20)
+    await waitTicks(20)
     go()
     // An empty log may start at any index, so the failed write leaves no gap.
     expect((await outcomes).map(({ status }) => status)).toEqual(['rejected', 'fulfilled', 'fulfilled'])
@@ -176,7 +176,7 @@ describe('a group that fails while the next is being assembled', () => {
   it('causes a gap error for the append that would have followed it', async () => {
     const { engine, go } = await held(true)
     const first = engine.write([append(1, 1, 3), append(2, 1)], synced)
-    await turns(20)
+    await waitTicks(20)
     const next = engine.write([{ type: 'compact', regionId: 1, index: 3 }, append(1, 4)], synced)
     const last = engine.write([append(1, 5)], synced)
     go()
@@ -189,10 +189,10 @@ describe('a group that fails while the next is being assembled', () => {
   it('defers validation of a write that is not valid yet', async () => {
     const { engine, go } = await held(true)
     const first = engine.write([append(1, 1, 9), { type: 'compact', regionId: 1, index: 9 }], synced)
-    await turns(20)
+    await waitTicks(20)
     // The write is queued behind a compaction that will fail.
     const next = engine.write([append(1, 5)], synced)
-    await turns(20)
+    await waitTicks(20)
     go()
     expect((await Promise.allSettled([first, next])).map(({ status }) => status)).toEqual(['rejected', 'fulfilled'])
     expect([engine.firstIndex(1), engine.lastIndex(1)]).toEqual([5, 5])
@@ -202,11 +202,11 @@ describe('a group that fails while the next is being assembled', () => {
   it('rejects a conflicting later write if it succeeds instead', async () => {
     const { engine, go } = await held(false)
     const first = engine.write([append(1, 1, 9), { type: 'compact', regionId: 1, index: 9 }], synced)
-    await turns(20)
+    await waitTicks(20)
     const next = engine.write([append(1, 5)], synced)
     const gap = engine.write([append(1, 11)], synced)
     const good = engine.write([append(1, 10)], synced)
-    await turns(20)
+    await waitTicks(20)
     go()
     const outcomes = await Promise.allSettled([first, next, gap, good])
     expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'rejected', 'fulfilled'])

@@ -1,4 +1,4 @@
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import type { MemoryDisk } from '@stratakv/memory'
 import { forSeeds, InterceptedFileSystem } from '@stratakv/testkit'
 import { describe, it } from 'vitest'
@@ -26,11 +26,11 @@ describe('a power failure', () => {
       // Between any two calls, and within a sync both before and after it persists the data.
       const fileSystem = new InterceptedFileSystem(disk, async (_call, run) => {
         const result = await run()
-        if (below(cuts, 12) === 0) cut()
+        if (randomBelow(cuts, 12) === 0) cut()
         return result
       })
       disk.onSync(() => {
-        if (below(cuts, 6) === 0) cut()
+        if (randomBelow(cuts, 6) === 0) cut()
       })
       const engine = await openRaftEngine({ fileSystem, clock }, options)
       for (let round = 0; round < roundCount; round++) {
@@ -38,7 +38,7 @@ describe('a power failure', () => {
         for (const { disk: clone, syncedCount, knownCount } of clones.splice(0)) {
           await workload.written.check(clone, options, { syncedCount, knownCount })
           // The recovered state is durable: a second power failure does not change it.
-          if (below(cuts, 4) === 0) {
+          if (randomBelow(cuts, 4) === 0) {
             const count = await workload.written.check(clone, options, { syncedCount, knownCount })
             await workload.written.check(clone.clonePowerCut(cuts), options, {
               syncedCount: count,
@@ -64,7 +64,7 @@ describe('a power failure', () => {
       for (let life = 0; life < 5; life++) {
         const during: MemoryDisk[] = []
         const stop = disk.onSync(() => {
-          if (below(cuts, 3) === 0) during.push(disk.clonePowerCut(cuts))
+          if (randomBelow(cuts, 3) === 0) during.push(disk.clonePowerCut(cuts))
         })
         const engine = await openRaftEngine({ fileSystem: disk, clock }, options)
         stop()
@@ -76,7 +76,7 @@ describe('a power failure', () => {
         const { syncedCount: synced, states: known } = workload.written
         await engine.close()
         const count = await workload.written.check(cut, options, { syncedCount: synced, knownCount: known.length })
-        workload.goOnBehind(count)
+        workload.resumeAfter(count)
         disk = cut
       }
     })

@@ -1,5 +1,5 @@
 import type { Checksum, Compressor } from '@stratakv/core'
-import { createTwinChecksum, createTwinCompressor } from '@stratakv/wasm'
+import { createReferenceChecksum, createReferenceCompressor } from '@stratakv/wasm'
 import type { BatchFault } from '../../src/format/batch-fault.ts'
 import { decodeBatchHeader } from '../../src/format/batch-header.ts'
 import { BatchReader, readEntriesBlock } from '../../src/format/batch-reader.ts'
@@ -14,8 +14,8 @@ export type Item =
   | { type: 'put'; regionId: number; key: Uint8Array; value: Uint8Array }
   | { type: 'delete'; regionId: number; key: Uint8Array }
 
-export const checksum: Checksum = createTwinChecksum()
-export const compressor: Compressor = createTwinCompressor()
+export const checksum: Checksum = createReferenceChecksum()
+export const compressor: Compressor = createReferenceCompressor()
 
 export function addItems(writer: LogBatchWriter, items: readonly Item[]): void {
   for (const item of items) {

@@ -180,8 +180,8 @@ describe('a batch writer', () => {
 
   it('rejects calls out of order, and invalid ids or indexes', () => {
     const { writer } = writerOf(1 * MiB)
-    expect(() => writer.addClean(1)).toThrow('begun')
-    expect(() => writer.seal()).toThrow('begun')
+    expect(() => writer.addClean(1)).toThrow('begin() must be called')
+    expect(() => writer.seal()).toThrow('begin() must be called')
     writer.begin()
     for (const wrong of [-1, 1.5, 2 ** 53, Number.NaN]) {
       expect(() => writer.addClean(wrong)).toThrow('region id')
@@ -194,6 +194,6 @@ describe('a batch writer', () => {
     writer.addClean(1)
     const { offset, totalBytes } = writer.seal()
     expect(() => writer.bytes(offset, totalBytes + 1)).toThrow('sealed batches')
-    expect(() => writer.addClean(1)).toThrow('begun')
+    expect(() => writer.addClean(1)).toThrow('begin() must be called')
   })
 })

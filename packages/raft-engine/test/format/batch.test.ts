@@ -134,10 +134,10 @@ describe('any batch', () => {
         })
         const group = writer.bytes(sealed[0]!.offset, writer.sealedBytes)
         let at = 0
-        for (const [place, items] of batches.entries()) {
+        for (const [location, items] of batches.entries()) {
           const header = decodeBatchHeader(group, at)
           if ('fault' in header) throw new Error(header.detail)
-          expect(header.totalBytes).toBe(sealed[place]!.totalBytes)
+          expect(header.totalBytes).toBe(sealed[location]!.totalBytes)
           expect(readBatch(group.subarray(at, at + header.totalBytes))).toEqual(items.filter(isItem))
           at += header.totalBytes
         }

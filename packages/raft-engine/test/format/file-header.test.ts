@@ -56,7 +56,7 @@ it('exposes the size of the longest header', () => {
 it.each([0n, 3n, 256n, 2n ** 32n + 1n, 2n ** 64n - 1n])('rejects unknown version %d', (version) => {
   const header = golden[2].slice()
   new DataView(header.buffer).setBigUint64(53, version)
-  expect(decodeFileHeader(header)).toEqual({ fault: 'version', detail: `format version ${version}` })
+  expect(decodeFileHeader(header)).toEqual({ fault: 'version', detail: `unknown format version ${version}` })
 })
 
 it.each([1n, 16n, 4096n, 2n ** 40n])('reads an alignment of %d', (alignment) => {
@@ -68,7 +68,7 @@ it.each([1n, 16n, 4096n, 2n ** 40n])('reads an alignment of %d', (alignment) => 
 it('rejects an alignment that is not a safe integer', () => {
   const header = golden[2].slice()
   new DataView(header.buffer).setBigUint64(61, 2n ** 53n)
-  expect(decodeFileHeader(header)).toEqual({ fault: 'alignment', detail: 'alignment 9007199254740992' })
+  expect(decodeFileHeader(header)).toEqual({ fault: 'alignment', detail: 'invalid alignment 9007199254740992' })
 })
 
 it('reads from the middle of a buffer', () => {

@@ -20,7 +20,7 @@ export function recordingEngine(
   const operations: EngineOperation[] = []
   const openSnapshots = new Set<object>()
   const counts = { steps: 0, seeks: 0 }
-  const note = async (operation: EngineOperation): Promise<void> => {
+  const record = async (operation: EngineOperation): Promise<void> => {
     await before(operation)
     operations.push(operation)
   }
@@ -33,9 +33,9 @@ export function recordingEngine(
     getMany: (cf, keys) => inner.getMany(cf, keys),
     iterate(cf, options) {
       const iterator = inner.iterate(cf, options)
-      const counted = <T>(kind: keyof typeof counts, answer: T): T => {
+      const counted = <T>(kind: keyof typeof counts, result: T): T => {
         counts[kind]++
-        return answer
+        return result
       }
       return {
         get valid() {
@@ -57,7 +57,7 @@ export function recordingEngine(
       }
     },
     async write(batch, options) {
-      await note({ type: 'write', batch: batch.map(copied), sync: options.sync })
+      await record({ type: 'write', batch: batch.map(copied), sync: options.sync })
       await inner.write(batch, options)
     },
     syncWal: () => inner.syncWal(),
@@ -75,7 +75,7 @@ export function recordingEngine(
       }
     },
     async deleteRange(cf, start, end, options) {
-      await note({ type: 'deleteRange', start, end })
+      await record({ type: 'deleteRange', start, end })
       await inner.deleteRange(cf, start, end, options)
     },
     approximateSizeBytes: (cf, start, end) => inner.approximateSizeBytes(cf, start, end),

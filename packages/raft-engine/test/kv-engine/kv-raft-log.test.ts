@@ -9,7 +9,7 @@ import {
   RaftLogPoisonedError,
   toHex,
 } from '@stratakv/core'
-import { describeRaftLog, NaiveRaftLog, RaftLogDice } from '@stratakv/core/compliance'
+import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/core/compliance'
 import { createMemoryEngine } from '@stratakv/memory'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
 import { describe, expect, it } from 'vitest'
@@ -175,16 +175,16 @@ describe('opening', () => {
   for (const maxInlineDropCount of [2, 4096]) {
     it(`recovers whole writes after a crash at any engine operation (inline drop limit ${maxInlineDropCount})`, async () => {
       for (const seed of [3, 7, 31, 127]) {
-        const dice = new RaftLogDice(seed)
-        const twin = new NaiveRaftLog()
+        const generator = new RaftLogGenerator(seed)
+        const model = new ReferenceRaftLog()
         const engine = recordingEngine()
         const log = await openKvRaftLog({ engine }, { maxInlineDropCount })
         /** The state of the log, by the number of engine operations after which it must be found. */
         const states: { readonly operationCount: number; readonly state: string[] }[] = []
         for (let step = 0; step < 60; step++) {
           const before = engine.operations.length
-          const changes = dice.changes(twin)
-          if (!twin.write(changes)) {
+          const changes = generator.changes(model)
+          if (!model.write(changes)) {
             expect(await caught(() => log.write(changes, unsynced))).toBeInstanceOf(Error)
             continue
           }
@@ -192,7 +192,7 @@ describe('opening', () => {
           // The write takes effect before its range deletes run.
           await log.sync()
           states.push({ operationCount: before, state: states.at(-1)?.state ?? [] })
-          states.push({ operationCount: before + 1, state: twin.describe() })
+          states.push({ operationCount: before + 1, state: model.describe() })
         }
         for (let count = 0; count <= engine.operations.length; count++) {
           const expected = states.findLast(({ operationCount }) => operationCount <= count)?.state ?? []
@@ -238,9 +238,9 @@ describe('errors', () => {
     ])
     expect(outcomes.map((outcome) => outcome.status === 'rejected' && outcome.reason)).toEqual([failure, failure])
     failure = undefined
-    const refused = await caught(() => log.write([append(1, 3, 'c')], unsynced))
-    expect(refused).toBeInstanceOf(RaftLogPoisonedError)
-    expect((refused as Error).cause).toBeInstanceOf(NoSpaceError)
+    const rejected = await caught(() => log.write([append(1, 3, 'c')], unsynced))
+    expect(rejected).toBeInstanceOf(RaftLogPoisonedError)
+    expect((rejected as Error).cause).toBeInstanceOf(NoSpaceError)
     expect(await describeRaftLog(log)).toEqual(['1 from 1: [61] [62];'])
     await log.close()
     expect(engine.openSnapshots.size).toBe(0)
@@ -286,8 +286,8 @@ describe('errors', () => {
     failing.write = async () => {
       throw new EnginePoisonedError('an earlier write failed')
     }
-    const refused = await caught(() => unreadable.write([append(1, 2, 'b')], unsynced))
-    expect(refused).toBeInstanceOf(RaftLogPoisonedError)
+    const rejected = await caught(() => unreadable.write([append(1, 2, 'b')], unsynced))
+    expect(rejected).toBeInstanceOf(RaftLogPoisonedError)
     await unreadable.close()
   })
 

@@ -1,17 +1,17 @@
 import { countingFileSystem } from '@stratakv/testkit'
-import { createTwinCompressor } from '@stratakv/wasm'
+import { createReferenceCompressor } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
 import { checkLog, RaftLogNotFoundError } from '../../src/tools/index.ts'
 import { naiveBatch } from '../format/naive-batch.ts'
 import {
   batchOffsets,
   contentsOf,
-  damage,
   directory,
   diskWith,
   entries,
   type FixtureFile,
   fileBytes,
+  flipBit,
   pathOf,
   put,
   writeFile,
@@ -106,7 +106,7 @@ describe('checkLog', () => {
   it('detects corruption followed by valid batches, and the resulting hole', async () => {
     const disk = await diskWith(first, second)
     const offsets = batchOffsets(second)
-    await damage(disk, pathOf(second), offsets[1]! - 2)
+    await flipBit(disk, pathOf(second), offsets[1]! - 2)
     const report = await check(disk)
     expect(report.findings).toMatchObject([
       { severity: 'error', code: 'batch', path: pathOf(second), offset: offsets[0] },
@@ -131,7 +131,7 @@ describe('checkLog', () => {
 
   it('verifies the entries of every batch, not only the last', async () => {
     const disk = await diskWith(first, second)
-    await damage(disk, pathOf(first), batchOffsets(first)[0]! + 20)
+    await flipBit(disk, pathOf(first), batchOffsets(first)[0]! + 20)
     const report = await check(disk)
     expect(report.findings).toMatchObject([{ severity: 'error', code: 'entries', path: pathOf(first), offset: 69 }])
     expect(report.batchCount).toBe(5)
@@ -140,13 +140,13 @@ describe('checkLog', () => {
   it('warns if recovery would truncate the last batch because of corrupt entries', async () => {
     const disk = await diskWith(first, second)
     const at = batchOffsets(second)[2]!
-    await damage(disk, pathOf(second), at + 20)
+    await flipBit(disk, pathOf(second), at + 20)
     expect((await check(disk)).findings).toMatchObject([{ severity: 'warning', code: 'entries', offset: at }])
   })
 
   it('detects invalid file headers', async () => {
     const disk = await diskWith(first, second)
-    await damage(disk, pathOf(first), 3)
+    await flipBit(disk, pathOf(first), 3)
     await writeFile(disk, pathOf({ seq: 3, batches: [] }), new Uint8Array(0))
     expect((await check(disk)).findings).toMatchObject([
       { severity: 'error', code: 'header', path: pathOf(first) },
@@ -157,7 +157,7 @@ describe('checkLog', () => {
 
   it('warns about files that recovery skips', async () => {
     const report = await check(await diskWith(first, { ...second, seq: 3 }))
-    expect(report.findings).toMatchObject([{ severity: 'warning', code: 'passed-over', path: pathOf(first) }])
+    expect(report.findings).toMatchObject([{ severity: 'warning', code: 'skipped', path: pathOf(first) }])
     expect(report.fileCount).toBe(1)
   })
 
@@ -180,7 +180,7 @@ describe('checkLog', () => {
 
   it('reads entries as LZ4, and padding between batches', async () => {
     const raw = new Uint8Array(400).fill(9)
-    const block = createTwinCompressor().compress(raw)
+    const block = createReferenceCompressor().compress(raw)
     expect(block.length).toBeLessThan(40)
     const { length } = block
     const disk = await diskWith()

@@ -1,19 +1,19 @@
 import { type FileSystem, RaftLogCorruptionError, seededRandom } from '@stratakv/core'
 import { faultyFileSystem } from '@stratakv/testkit'
-import { createTwinCompressor } from '@stratakv/wasm'
+import { createReferenceCompressor } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
 import { encodeFileHeader } from '../../src/format/file-header.ts'
 import { checkLog, convertLog, dumpLog, RaftLogConversionError } from '../../src/tools/index.ts'
 import { naiveBatch } from '../format/naive-batch.ts'
 import {
   contentsOf,
-  damage,
   directory,
   diskWith,
   entries,
   type FixtureFile,
   fileBytes,
-  groupMark,
+  flipBit,
+  groupMarker,
   pathOf,
   put,
   readFile,
@@ -60,14 +60,16 @@ describe('convertLog', () => {
       fileCount: 3,
       batchCount: 5,
       bytes: [...wanted.values()].reduce((sum, { length }) => sum + length, 0),
-      leftOutCount: 0,
+      skippedCount: 0,
     })
     // The result is durable under its final name.
     expect(await contentsOf(disk.clonePowerCut(seededRandom(9)), target)).toEqual(wanted)
   })
 
   it('converts a log with files of both versions', async () => {
-    const disk = await diskWith(...log.map((file, place): FixtureFile => ({ ...file, version: place === 1 ? 1 : 2 })))
+    const disk = await diskWith(
+      ...log.map((file, location): FixtureFile => ({ ...file, version: location === 1 ? 1 : 2 })),
+    )
     await convert(disk, 1)
     const wanted = new Map(inVersion(1).map((file) => [pathOf(file).slice(directory.length + 1), fileBytes(file)]))
     expect(await contentsOf(disk, target)).toEqual(wanted)
@@ -79,40 +81,40 @@ describe('convertLog', () => {
       seq: 4,
       batches: [
         // A group that was restarted.
-        [groupMark(70, 0), entries(1, 1, 1)],
-        [groupMark(70, 0), entries(1, 1, 2)],
+        [groupMarker(70, 0), entries(1, 1, 1)],
+        [groupMarker(70, 0), entries(1, 1, 2)],
         // Another group in between.
-        [groupMark(71, 0), entries(2, 1, 1)],
-        [groupMark(70, 1)],
-        [entries(1, 3, 4), groupMark(70, 2)],
+        [groupMarker(71, 0), entries(2, 1, 1)],
+        [groupMarker(70, 1)],
+        [entries(1, 3, 4), groupMarker(70, 2)],
         // An end without a begin.
-        [groupMark(72, 2), entries(3, 1, 1)],
+        [groupMarker(72, 2), entries(3, 1, 1)],
         [entries(4, 1, 1)],
       ],
     }
     const disk = await diskWith(rewritten)
-    expect(await convert(disk, 1)).toMatchObject({ batchCount: 3, leftOutCount: 3 })
+    expect(await convert(disk, 1)).toMatchObject({ batchCount: 3, skippedCount: 3 })
     const batches = [[entries(1, 1, 2)], [entries(1, 3, 4)], [entries(4, 1, 1)]]
     expect(await readFile(disk, `${target}/0000000000000004.rewrite`)).toEqual(
       fileBytes({ ...rewritten, version: 1, batches }),
     )
     await disk.removeDirectory(target)
-    expect(await convert(disk, 2)).toMatchObject({ batchCount: 7, leftOutCount: 0 })
+    expect(await convert(disk, 2)).toMatchObject({ batchCount: 7, skippedCount: 0 })
     expect(await readFile(disk, `${target}/0000000000000004.rewrite`)).toEqual(fileBytes(rewritten))
   })
 
   it('removes markers from compressed batches too', async () => {
     const raw = new Uint8Array(300).fill(7)
     const disk = await diskWith()
-    const marked = naiveBatch([groupMark(70, 0), { type: 'entries', regionId: 1, firstIndex: 1, payloads: [raw] }])
+    const marked = naiveBatch([groupMarker(70, 0), { type: 'entries', regionId: 1, firstIndex: 1, payloads: [raw] }])
     const footer = marked.subarray(16 + raw.length + 4)
-    const block = createTwinCompressor().compress(raw)
+    const block = createReferenceCompressor().compress(raw)
     const stored = Uint8Array.from([...new Uint8Array(Uint32Array.of(raw.length).buffer), ...block])
     const withCrc = naiveBatch([{ type: 'entries', regionId: 1, firstIndex: 1, payloads: [stored] }])
     const batch = Uint8Array.from([...withCrc.subarray(0, 16 + stored.length + 4), ...footer])
     const view = new DataView(batch.buffer)
     view.setBigUint64(0, (BigInt(batch.length) << 8n) | 1n)
-    const end = naiveBatch([groupMark(70, 2)])
+    const end = naiveBatch([groupMarker(70, 2)])
     const path = pathOf({ queue: 'rewrite', seq: 1, batches: [] })
     await writeFile(disk, path, Uint8Array.from([...encodeFileHeader(1), ...batch, ...end]))
     expect(await convert(disk, 1)).toMatchObject({ batchCount: 1 })
@@ -130,14 +132,14 @@ describe('convertLog', () => {
   })
 
   it('rejects a log that needs repair, and an existing target', async () => {
-    for (const [place, offset] of [
+    for (const [location, offset] of [
       [1, 90],
       [1, 3],
       [2, 88],
     ] as const) {
       const disk = await diskWith(...log)
-      await damage(disk, pathOf(log[place]!), offset)
-      await expect(convert(disk, 1), `file ${place}, byte ${offset}`).rejects.toThrow(RaftLogCorruptionError)
+      await flipBit(disk, pathOf(log[location]!), offset)
+      await expect(convert(disk, 1), `file ${location}, byte ${offset}`).rejects.toThrow(RaftLogCorruptionError)
       expect(await disk.stat(target)).toBeUndefined()
     }
     const disk = await diskWith(...log)

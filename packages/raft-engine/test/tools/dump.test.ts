@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest'
 import { type DumpOptions, type DumpRecord, dumpLog } from '../../src/tools/index.ts'
 import {
   batchOffsets,
-  damage,
   directory,
   diskWith,
   entries,
   type FixtureFile,
-  groupMark,
+  flipBit,
+  groupMarker,
   pathOf,
   payload,
   put,
@@ -28,7 +28,7 @@ const rewrite: FixtureFile = {
   queue: 'rewrite',
   seq: 8,
   version: 1,
-  batches: [[groupMark(77, 0), entries(9, 5, 5)], [groupMark(77, 2)]],
+  batches: [[groupMarker(77, 0), entries(9, 5, 5)], [groupMarker(77, 2)]],
 }
 
 async function dump(disk: Awaited<ReturnType<typeof diskWith>>, options: Partial<DumpOptions> = {}) {
@@ -82,8 +82,8 @@ describe('dumpLog', () => {
 
   it('continues after corrupt entries, and skips to the next file after other corruption', async () => {
     const disk = await diskWith(append, rewrite)
-    await damage(disk, pathOf(append), 69 + 17)
-    await damage(disk, pathOf(rewrite), batchOffsets(rewrite)[1]! + 18)
+    await flipBit(disk, pathOf(append), 69 + 17)
+    await flipBit(disk, pathOf(rewrite), batchOffsets(rewrite)[1]! + 18)
     const records = await dump(disk, { payloads: true })
     expect(records.map(({ type }) => type)).toEqual([
       ...['file', 'atomic-group', 'entries', 'fault'],

@@ -1,9 +1,9 @@
 import {
-  below,
   type FileSystem,
   type RaftLogChange,
   type RaftLogEngine,
   type Random,
+  randomBelow,
   systemClock,
 } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
@@ -28,20 +28,21 @@ async function someLog(random: Random, options: Partial<RaftEngineOptions> = {})
   const engine = await open(disk, options)
   for (let step = 0; step < 150; step++) {
     const changes: RaftLogChange[] = []
-    for (const regionId of new Set([1 + below(random, 5), 1 + below(random, 5)])) {
+    for (const regionId of new Set([1 + randomBelow(random, 5), 1 + randomBelow(random, 5)])) {
       const last = engine.lastIndex(regionId)
       const first = engine.firstIndex(regionId)
-      const from = last === undefined ? 1 + below(random, 9) : Math.max(last + 1 - below(random, 3), first!)
-      const entries = Array.from({ length: 1 + below(random, 4) }, (_, at) =>
-        new TextEncoder().encode(`${regionId}/${from + at} `.repeat(1 + below(random, 60))),
+      const from = last === undefined ? 1 + randomBelow(random, 9) : Math.max(last + 1 - randomBelow(random, 3), first!)
+      const entries = Array.from({ length: 1 + randomBelow(random, 4) }, (_, at) =>
+        new TextEncoder().encode(`${regionId}/${from + at} `.repeat(1 + randomBelow(random, 60))),
       )
       changes.push({ type: 'append', regionId, firstIndex: from, entries })
-      changes.push({ type: 'put', regionId, key: Uint8Array.of(below(random, 3)), value: Uint8Array.of(step) })
-      if (below(random, 4) === 0) changes.push({ type: 'delete', regionId, key: Uint8Array.of(below(random, 3)) })
-      if (below(random, 3) === 0 && regionId !== 5) changes.push({ type: 'compact', regionId, index: from })
-      if (below(random, 25) === 0) changes.push({ type: 'clean', regionId })
+      changes.push({ type: 'put', regionId, key: Uint8Array.of(randomBelow(random, 3)), value: Uint8Array.of(step) })
+      if (randomBelow(random, 4) === 0)
+        changes.push({ type: 'delete', regionId, key: Uint8Array.of(randomBelow(random, 3)) })
+      if (randomBelow(random, 3) === 0 && regionId !== 5) changes.push({ type: 'compact', regionId, index: from })
+      if (randomBelow(random, 25) === 0) changes.push({ type: 'clean', regionId })
     }
-    await engine.write(changes, { sync: below(random, 3) === 0 })
+    await engine.write(changes, { sync: randomBelow(random, 3) === 0 })
     if (step % 20 === 19) await engine.purge()
   }
   await engine.close()
@@ -111,30 +112,30 @@ describe('a log that the engine wrote', () => {
       const files = (await disk.list(directory))
         .map(({ name }) => name)
         .filter((name) => /raftlog$|rewrite$/.test(name))
-      const path = `${directory}/${files[below(random, files.length)]!}`
+      const path = `${directory}/${files[randomBelow(random, files.length)]!}`
       const bytes = await readFile(disk, path)
       // If the header of the only file is corrupt, the directory is no longer recognizable as a log.
-      const at = 69 + below(random, Math.max(bytes.length - 69, 1))
+      const at = 69 + randomBelow(random, Math.max(bytes.length - 69, 1))
       if (at >= bytes.length) return
-      if (below(random, 2) === 0) bytes[at]! ^= 1 << below(random, 8)
-      await writeFile(disk, path, below(random, 2) === 0 ? bytes : bytes.subarray(0, at))
+      if (randomBelow(random, 2) === 0) bytes[at]! ^= 1 << randomBelow(random, 8)
+      await writeFile(disk, path, randomBelow(random, 2) === 0 ? bytes : bytes.subarray(0, at))
       const deps = { fileSystem: disk }
-      const damage = below(random, 2) === 0 ? 'cut' : 'skip'
+      const onCorruption = randomBelow(random, 2) === 0 ? 'cut' : 'skip'
       const rules = [{ on: 'hole', queue: 'append', verdict: 'drop-existing' }] as const
-      await applyRepair(deps, await planRepair(deps, { paths: [directory], damage, rules }))
+      await applyRepair(deps, await planRepair(deps, { paths: [directory], onCorruption, rules }))
       const { findings } = await checkLog(deps, { paths: [directory] })
       expect(findings.filter(({ severity, code }) => severity === 'error' && code !== 'hole')).toEqual([])
-      expect(await planRepair(deps, { paths: [directory], damage, rules })).toEqual({
+      expect(await planRepair(deps, { paths: [directory], onCorruption, rules })).toEqual({
         files: [],
         setAside: [],
         unresolved: [],
       })
-      const mended = (await stateAt(disk)) as typeof whole
-      for (const [regionId, { first, entries }] of Object.entries(mended)) {
-        for (const [place, entry] of entries.entries()) {
+      const repairedFiles = (await stateAt(disk)) as typeof whole
+      for (const [regionId, { first, entries }] of Object.entries(repairedFiles)) {
+        for (const [location, entry] of entries.entries()) {
           // Losing a newer file may resurrect older data, but never data that was not written.
           const text = new TextDecoder().decode(Uint8Array.from(entry))
-          expect(text.startsWith(`${regionId}/${first + place} `), `seed ${seed}: ${text.slice(0, 20)}`).toBe(true)
+          expect(text.startsWith(`${regionId}/${first + location} `), `seed ${seed}: ${text.slice(0, 20)}`).toBe(true)
         }
       }
     })

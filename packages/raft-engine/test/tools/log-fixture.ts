@@ -34,7 +34,7 @@ export const put = (regionId: number, key: string, value: string): Item => ({
   value: new TextEncoder().encode(value),
 })
 
-export const groupMark = (groupId: number, part: 0 | 1 | 2): Item => ({
+export const groupMarker = (groupId: number, part: 0 | 1 | 2): Item => ({
   type: 'put',
   regionId: groupId,
   key: Uint8Array.of(0x5f, 0x5f, 0x01),
@@ -96,7 +96,7 @@ export async function contentsOf(fs: FileSystem, path = directory): Promise<Map<
 }
 
 /** Flips a bit of a file. */
-export async function damage(fs: FileSystem, path: string, offset: number): Promise<void> {
+export async function flipBit(fs: FileSystem, path: string, offset: number): Promise<void> {
   const bytes = await readFile(fs, path)
   bytes[offset]! ^= 0x10
   await writeFile(fs, path, bytes)

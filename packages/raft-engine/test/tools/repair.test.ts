@@ -16,12 +16,12 @@ import type { Item } from '../format/batch-items.ts'
 import {
   batchOffsets,
   contentsOf,
-  damage,
   directory,
   diskWith,
   entries,
   type FixtureFile,
   fileBytes,
+  flipBit,
   pathOf,
   put,
   readFile,
@@ -78,8 +78,8 @@ describe('repair', () => {
   it('requires a rule for a hole in the middle', async () => {
     const disk = await diskWith(first, second)
     const offsets = batchOffsets(second)
-    await damage(disk, pathOf(second), offsets[0]! + 60)
-    const skip = { damage: 'skip' as const }
+    await flipBit(disk, pathOf(second), offsets[0]! + 60)
+    const skip = { onCorruption: 'skip' as const }
     const planned = await plan(disk, skip)
     expect(planned.files).toMatchObject([{ actions: [{ kind: 'skip', offset: offsets[0] }] }])
     expect(planned.unresolved).toEqual([
@@ -96,8 +96,8 @@ describe('repair', () => {
 
   it('can drop the existing entries instead of the incoming ones', async () => {
     const disk = await diskWith(first, second)
-    await damage(disk, pathOf(second), batchOffsets(second)[0]! + 60)
-    await repair(disk, { damage: 'skip', rules: [{ on: 'hole', verdict: 'drop-existing' }] })
+    await flipBit(disk, pathOf(second), batchOffsets(second)[0]! + 60)
+    await repair(disk, { onCorruption: 'skip', rules: [{ on: 'hole', verdict: 'drop-existing' }] })
     const batches = [second.batches[1]!, [dropAll, ...second.batches[2]!]]
     expect(await readFile(disk, pathOf(second))).toEqual(fileBytes({ ...second, batches }))
     expect(await isHealthy(disk)).toBe(true)
@@ -105,14 +105,14 @@ describe('repair', () => {
 
   it('truncates at corruption unless configured to skip it', async () => {
     const disk = await diskWith(first, second)
-    await damage(disk, pathOf(second), batchOffsets(second)[0]! + 60)
+    await flipBit(disk, pathOf(second), batchOffsets(second)[0]! + 60)
     await repair(disk)
     expect(await readFile(disk, pathOf(second))).toEqual(fileBytes({ ...second, batches: [] }))
   })
 
   it('drops only the batch whose entries are corrupt', async () => {
     const disk = await diskWith(first, second)
-    await damage(disk, pathOf(second), batchOffsets(second)[1]! + 20)
+    await flipBit(disk, pathOf(second), batchOffsets(second)[1]! + 20)
     const planned = await plan(disk)
     expect(planned.files).toMatchObject([{ actions: [{ kind: 'drop-batch', offset: batchOffsets(second)[1] }] }])
     await repair(disk)
@@ -179,7 +179,7 @@ describe('repair', () => {
 
   it('empties a file with an invalid header if other files have valid ones', async () => {
     const disk = await diskWith(first, second)
-    await damage(disk, pathOf(first), 3)
+    await flipBit(disk, pathOf(first), 3)
     await repair(disk)
     expect(await readFile(disk, pathOf(first))).toEqual(fileBytes({ seq: 1, version: 1, batches: [] }))
     expect(await isHealthy(disk)).toBe(true)
@@ -258,7 +258,7 @@ describe('an interrupted repair', () => {
   }
 
   it('leaves every file old or new after a power failure at any point, and a retry completes it', async () => {
-    const mended = await whole()
+    const repairedFiles = await whole()
     const counting = countingFileSystem((await tornLog()).disk)
     const planned = await planRepair({ fileSystem: counting }, { paths: [directory] })
     counting.reset()
@@ -280,13 +280,15 @@ describe('an interrupted repair', () => {
           const now = contents.get(name)
           expect(now, `${name} after call ${nth}`).toBeDefined()
           const isOld = equalBytes(now!, bytes)
-          expect(isOld || equalBytes(now!, mended.get(name)!), `${name} is old or new after call ${nth}`).toBe(true)
+          expect(isOld || equalBytes(now!, repairedFiles.get(name)!), `${name} is old or new after call ${nth}`).toBe(
+            true,
+          )
           // Once a file is replaced, a backup of its old contents must exist.
           if (!isOld) expect([...contents.values()].some((other) => equalBytes(other, bytes))).toBe(true)
         }
         await repair(after)
         const finished = await contentsOf(after)
-        for (const name of old.keys()) expect(finished.get(name)).toEqual(mended.get(name))
+        for (const name of old.keys()) expect(finished.get(name)).toEqual(repairedFiles.get(name))
       }
     })
   })
@@ -353,7 +355,7 @@ describe('a repair rule', () => {
     'hole:keep region=1',
     'clean:drop-existing',
     'compact:drop-existing',
-  ])('is refused: %j', (text) => {
+  ])('is rejected: %j', (text) => {
     expect(() => parseRepairRule(text)).toThrow(RaftLogRepairRuleError)
   })
 })

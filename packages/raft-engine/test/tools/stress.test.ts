@@ -1,11 +1,11 @@
 import { type RaftLogEngine, sleep, systemClock } from '@stratakv/core'
 import { createMemoryDisk, createMemoryRaftLog } from '@stratakv/memory'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
-import { createTwinCompressor } from '@stratakv/wasm'
+import { createReferenceCompressor } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
 import { openRaftEngine } from '../../src/index.ts'
 import { checkStressOptions, type StressOptions, StressOptionsError, stressRaftLog } from '../../src/tools/index.ts'
-import { Latencies } from '../../src/tools/latencies.ts'
+import { LatencyHistogram } from '../../src/tools/latencies.ts'
 import { stressPayloads } from '../../src/tools/stress-payloads.ts'
 
 describe('stressRaftLog', () => {
@@ -188,7 +188,7 @@ describe('payloads', () => {
         Array.from({ length: 5 }, () => next()).flatMap((entries) => entries.flatMap((entry) => [...entry])),
       )
       raw += bytes.length
-      stored += createTwinCompressor().compress(bytes).length
+      stored += createReferenceCompressor().compress(bytes).length
     }
     return stored / raw
   }
@@ -201,7 +201,7 @@ describe('payloads', () => {
 
 describe('latencies', () => {
   it('are summarized to within 1/60', () => {
-    const latencies = new Latencies()
+    const latencies = new LatencyHistogram()
     const random = seededRandom(4)
     const values = Array.from({ length: 20_000 }, () => 2 ** (random.uint32() / 2 ** 28) / 3)
     for (const value of values) latencies.add(value)
@@ -225,8 +225,8 @@ describe('latencies', () => {
   })
 
   it('may be absent, zero, or a day long', () => {
-    expect(new Latencies().summary()).toMatchObject({ count: 0, minUs: 0, avgUs: 0, p50Us: 0, maxUs: 0 })
-    const latencies = new Latencies()
+    expect(new LatencyHistogram().summary()).toMatchObject({ count: 0, minUs: 0, avgUs: 0, p50Us: 0, maxUs: 0 })
+    const latencies = new LatencyHistogram()
     for (const us of [0, 0.001, 1e12]) latencies.add(us)
     expect(latencies.summary()).toMatchObject({ count: 3, minUs: 0, maxUs: 1e12, p999Us: expect.any(Number) })
   })

@@ -181,7 +181,10 @@ export class RaftLog {
   /** The commit index never decreases: a lower index is ignored. */
   commitTo(index: LogIndex): void {
     if (index <= this.#committed) return
-    assert(index <= this.lastIndex, `commit index ${index} is beyond the last index ${this.lastIndex}: was the Raft log lost or truncated?`)
+    assert(
+      index <= this.lastIndex,
+      `commit index ${index} is beyond the last index ${this.lastIndex}: was the Raft log lost or truncated?`,
+    )
     this.#committed = index
   }
 
@@ -189,7 +192,7 @@ export class RaftLog {
    * Commits up to `index` if that entry has `term`. (Raft paper, section 5.4.2: a leader counts replicas only for
    * entries of its own term.)
    */
-  commitCounted(index: LogIndex, term: Term): boolean {
+  maybeCommit(index: LogIndex, term: Term): boolean {
     if (index <= this.#committed || !this.matches(index, term)) return false
     this.commitTo(index)
     return true

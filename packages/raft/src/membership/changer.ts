@@ -132,7 +132,7 @@ class Draft {
   leave(): void {
     for (const id of this.#learnersNext) {
       this.#learners.add(id)
-      this.#own(id).isLearner = true
+      this.#mutableProgress(id).isLearner = true
     }
     this.#learnersNext.clear()
     for (const id of this.outgoing) {
@@ -162,7 +162,7 @@ class Draft {
 
   #makeVoter(id: NodeId): void {
     if (!this.#progress.has(id)) this.#addNew(id, false)
-    else this.#own(id).isLearner = false
+    else this.#mutableProgress(id).isLearner = false
     this.#learners.delete(id)
     this.#learnersNext.delete(id)
     this.incoming.add(id)
@@ -181,7 +181,7 @@ class Draft {
     // A node that still votes in the outgoing half becomes a learner only when the joint configuration is left.
     if (this.outgoing.has(id)) this.#learnersNext.add(id)
     else {
-      this.#own(id).isLearner = true
+      this.#mutableProgress(id).isLearner = true
       this.#learners.add(id)
     }
   }
@@ -210,7 +210,7 @@ class Draft {
   }
 
   /** Replaces a member's progress with a mutable copy, because the original belongs to the old membership. */
-  #own(id: NodeId): Progress {
+  #mutableProgress(id: NodeId): Progress {
     const copy = this.#progress.get(id)!.copy()
     this.#progress.set(id, copy)
     return copy

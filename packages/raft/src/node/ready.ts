@@ -55,14 +55,14 @@ export class ReadyTracker {
   }
 
   /** Called after each tick of each group, so it allocates nothing. */
-  get hasNews(): boolean {
+  get hasReady(): boolean {
     const core = this.#core
     return (
       core.messages.length > 0 ||
-      core.promises.length > 0 ||
+      core.messagesAfterAppend.length > 0 ||
       core.readStates.length > 0 ||
-      this.#hasSoftNews ||
-      this.#hasHardNews ||
+      this.#softStateChanged ||
+      this.#hardStateChanged ||
       core.log.unstable.nextSnapshot !== undefined ||
       core.log.unstable.hasNextEntries ||
       core.log.hasNextCommitted(this.#mayBeUnstable)
@@ -76,9 +76,9 @@ export class ReadyTracker {
     const entries = log.unstable.nextEntries()
     const committedEntries = log.nextCommitted(this.#mayBeUnstable)
     const mustSync = entries.length > 0 || core.term !== this.#term || core.vote !== this.#vote
-    const news = {
-      softState: this.#hasSoftNews ? { leader: core.leader, role: core.role } : undefined,
-      hardState: this.#hasHardNews ? core.hardState : undefined,
+    const changes = {
+      softState: this.#softStateChanged ? { leader: core.leader, role: core.role } : undefined,
+      hardState: this.#hardStateChanged ? core.hardState : undefined,
       readStates: core.readStates,
       entries,
       snapshot: log.unstable.nextSnapshot,
@@ -91,7 +91,7 @@ export class ReadyTracker {
     this.#vote = core.vote
     this.#commit = log.committed
     if (core.readStates.length > 0) core.readStates = []
-    return news
+    return changes
   }
 
   /** Marks the result of `take` as being processed by the host. */
@@ -102,11 +102,11 @@ export class ReadyTracker {
     if (last !== undefined) log.acceptApplying(last.index, committedBytes, this.#mayBeUnstable)
   }
 
-  get #hasSoftNews(): boolean {
+  get #softStateChanged(): boolean {
     return this.#core.leader !== this.#leader || this.#core.role !== this.#role
   }
 
-  get #hasHardNews(): boolean {
+  get #hardStateChanged(): boolean {
     const { term, vote, log } = this.#core
     return term !== this.#term || vote !== this.#vote || log.committed !== this.#commit
   }
@@ -119,9 +119,9 @@ export function takeMessages(core: RaftCore): Message[] {
   return messages
 }
 
-export function takePromises(core: RaftCore): Message[] {
-  if (core.promises.length === 0) return []
-  const { promises } = core
-  core.promises = []
-  return promises
+export function takeMessagesAfterAppend(core: RaftCore): Message[] {
+  if (core.messagesAfterAppend.length === 0) return []
+  const { messagesAfterAppend } = core
+  core.messagesAfterAppend = []
+  return messagesAfterAppend
 }

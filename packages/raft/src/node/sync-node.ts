@@ -3,14 +3,14 @@ import { entriesBytes } from '../entry-bytes.ts'
 import type { Message } from '../message.ts'
 import { newLocalMessage } from '../message.ts'
 import type { RaftDeps, RaftOptions } from '../raft-options.ts'
-import { GroupNode } from './group-node.ts'
-import { type Ready, ReadyTracker, takeMessages, takePromises } from './ready.ts'
+import { RawNode } from './raw-node.ts'
+import { type Ready, ReadyTracker, takeMessages, takeMessagesAfterAppend } from './ready.ts'
 
 /**
  * A node for a host that works sequentially: call `ready`, write its contents durably, send its messages, apply its
  * entries, call `advance`. A Ready may contain an entry both to write and to apply.
  */
-export class SyncNode extends GroupNode {
+export class SyncNode extends RawNode {
   readonly #tracker: ReadyTracker
   /** Messages of the node to itself, delivered by `advance`. Undefined when there is no Ready to advance. */
   #onAdvance: Message[] | undefined
@@ -21,32 +21,32 @@ export class SyncNode extends GroupNode {
   }
 
   get hasReady(): boolean {
-    return this.#tracker.hasNews
+    return this.#tracker.hasReady
   }
 
   /** Call `advance` before the next `ready`. */
   ready(): Ready {
     assert(this.#onAdvance === undefined, 'advance is called before the next ready')
     const { core } = this.raft
-    const news = this.#tracker.take()
-    const promises = takePromises(core)
-    const messages = [...takeMessages(core), ...promises.filter(({ to }) => to !== core.id)]
-    this.#onAdvance = promises.filter(({ to }) => to === core.id)
+    const changes = this.#tracker.take()
+    const messagesAfterAppend = takeMessagesAfterAppend(core)
+    const messages = [...takeMessages(core), ...messagesAfterAppend.filter(({ to }) => to !== core.id)]
+    this.#onAdvance = messagesAfterAppend.filter(({ to }) => to === core.id)
     const { unstable } = core.log
-    if (unstable.hasEntries || news.snapshot !== undefined) {
+    if (unstable.hasEntries || changes.snapshot !== undefined) {
       this.#onAdvance.push(
         newLocalMessage('storage-append-response', core.id, {
           ...(unstable.hasEntries ? { index: core.log.lastIndex, logTerm: core.log.lastTerm } : {}),
-          snapshot: news.snapshot,
+          snapshot: changes.snapshot,
         }),
       )
     }
-    const { committedEntries } = news
+    const { committedEntries } = changes
     if (committedEntries.length > 0) {
       this.#onAdvance.push(newLocalMessage('storage-apply-response', core.id, { entries: committedEntries }))
     }
-    this.#tracker.accept(news, entriesBytes(committedEntries))
-    return { ...news, messages }
+    this.#tracker.accept(changes, entriesBytes(committedEntries))
+    return { ...changes, messages }
   }
 
   /** Reports that the host has processed the last Ready. */

@@ -33,7 +33,7 @@ export class Progress {
   isLearner: boolean
   /** The last commit index sent to the follower, capped at the entries that it was sent. */
   sentCommit: LogIndex = 0
-  /** The follower's own commit index, if followers report it (see `RaftOptions.reportsCommit`). */
+  /** The follower's own commit index, if followers report it (see `RaftOptions.reportCommit`). */
   committed: LogIndex = 0
   readonly inflights: Inflights
 

@@ -25,7 +25,7 @@ export function entryFromMessage(entry: eraftpb.Entry): Entry {
 const tags = { term: 0x10, index: 0x18, data: 0x22 } as const
 
 /** Maximum size of an entry header: three tags, two varints of 8 bytes and a length of 5. */
-export const maxEntryHeadBytes = 24
+export const maxEntryHeaderBytes = 24
 
 /**
  * Encodes an entry for the log engine as eraftpb.Entry. The data of most entries is already preceded by its header in
@@ -34,45 +34,45 @@ export const maxEntryHeadBytes = 24
  */
 export function encodeEntry(entry: Entry): Uint8Array {
   checkArgument('entry', entry, entryCheck)
-  return recordAround(entry) ?? eraftpb.Entry.encode(entryToMessage(entry))
+  return recordInPlace(entry) ?? eraftpb.Entry.encode(entryToMessage(entry))
 }
 
 /**
  * Writes the header of a normal entry in front of its data. {@link maxEntryHeaderBytes} bytes must be reserved there.
  */
-export function putEntryHead(data: Uint8Array, term: Term, index: LogIndex): void {
+export function putEntryHeader(data: Uint8Array, term: Term, index: LogIndex): void {
   checkBytes('data', data)
   checkArgument('term', term, is.anyNumber)
   checkArgument('index', index, is.anyNumber)
-  const head = headOf(term, index, data.length)
-  const room = new Uint8Array(data.buffer, data.byteOffset - head.length, head.length)
-  for (let at = 0; at < head.length; at++) room[at] = head[at]!
+  const header = encodeHeader(term, index, data.length)
+  const target = new Uint8Array(data.buffer, data.byteOffset - header.length, header.length)
+  for (let at = 0; at < header.length; at++) target[at] = header[at]!
 }
 
 /** The encoded entry as a view, if the bytes in front of its data happen to be its header. */
-function recordAround({ type, term, index, data, context }: Entry): Uint8Array | undefined {
+function recordInPlace({ type, term, index, data, context }: Entry): Uint8Array | undefined {
   if (type !== 'normal' || context.length > 0 || data.length === 0 || data.byteOffset === 0) return undefined
-  const head = headOf(term, index, data.length)
-  if (data.byteOffset < head.length) return undefined
-  const record = new Uint8Array(data.buffer, data.byteOffset - head.length, head.length + data.length)
-  for (let at = 0; at < head.length; at++) if (record[at] !== head[at]) return undefined
+  const header = encodeHeader(term, index, data.length)
+  if (data.byteOffset < header.length) return undefined
+  const record = new Uint8Array(data.buffer, data.byteOffset - header.length, header.length + data.length)
+  for (let at = 0; at < header.length; at++) if (record[at] !== header[at]) return undefined
   return record
 }
 
 /** Encodes what precedes the data of a normal entry: the term, the index and the data length. */
-function headOf(term: Term, index: LogIndex, dataBytes: number): number[] {
-  const head: number[] = []
-  pushField(head, tags.term, term)
-  pushField(head, tags.index, index)
-  pushField(head, tags.data, dataBytes)
-  return head
+function encodeHeader(term: Term, index: LogIndex, dataBytes: number): number[] {
+  const header: number[] = []
+  pushField(header, tags.term, term)
+  pushField(header, tags.index, index)
+  pushField(header, tags.data, dataBytes)
+  return header
 }
 
-function pushField(head: number[], tag: number, value: number): void {
-  head.push(tag)
+function pushField(header: number[], tag: number, value: number): void {
+  header.push(tag)
   let rest = value
-  for (; rest >= 128; rest = Math.floor(rest / 128)) head.push((rest % 128) | 128)
-  head.push(rest)
+  for (; rest >= 128; rest = Math.floor(rest / 128)) header.push((rest % 128) | 128)
+  header.push(rest)
 }
 
 /** `data` and `context` are views of the record. @throws RaftRecordError */

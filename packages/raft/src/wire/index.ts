@@ -10,8 +10,8 @@ export {
   encodeEntry,
   entryFromMessage,
   entryToMessage,
-  maxEntryHeadBytes,
-  putEntryHead,
+  maxEntryHeaderBytes,
+  putEntryHeader,
 } from './entry-record.ts'
 export { decodeMessage, encodeMessage, messageFromRecord, messageToRecord } from './message-record.ts'
 export { RaftRecordError } from './record-error.ts'

@@ -1,4 +1,4 @@
-import { assert, below, type LogIndex, type Random, type Term } from '@stratakv/core'
+import { assert, type LogIndex, type Random, randomBelow, type Term } from '@stratakv/core'
 import {
   type ConfState,
   type Entry,
@@ -45,7 +45,7 @@ export function termAt({ base, entries }: Pick<Image, 'base' | 'entries'>, index
   return index === base.index ? base.term : entries[index - base.index - 1]?.term
 }
 
-export function snapshotOf({ index, term, confState, digest }: MachineState): Snapshot {
+function snapshotOf({ index, term, confState, digest }: MachineState): Snapshot {
   return { index, term, confState, data: new TextEncoder().encode(`${digest}`) }
 }
 
@@ -69,7 +69,7 @@ export function written(image: Image, { hardState, entries, snapshot }: Write): 
   return { hardState: hardState ?? image.hardState, base, entries: log, machine }
 }
 
-export function compacted(image: Image, index: LogIndex): Image {
+function compacted(image: Image, index: LogIndex): Image {
   const { base, entries } = image
   if (index <= base.index) return image
   return { ...image, base: { index, term: termAt(image, index)! }, entries: entries.slice(index - base.index) }
@@ -117,10 +117,10 @@ export class Disk implements RaftStorage {
    * Keeps a random number of the oldest unsynced writes and loses the others. `pendingWrites` are writes that had not
    * reached the disk yet.
    */
-  crash(begun: readonly Write[]): void {
+  crash(pendingWrites: readonly Write[]): void {
     const { index } = this.durable.machine
-    const pending = [...this.#unsynced, ...begun]
-    const kept = pending.slice(0, below(this.#random, pending.length + 1))
+    const pending = [...this.#unsynced, ...pendingWrites]
+    const kept = pending.slice(0, randomBelow(this.#random, pending.length + 1))
     let image = this.durable
     for (const write of kept) image = written(image, write)
     const { term, vote, commit } = image.hardState
@@ -165,7 +165,7 @@ export class Disk implements RaftStorage {
   }
 
   snapshot(): Snapshot {
-    if (below(this.#random, 4) === 0) throw new RaftSnapshotUnavailableError()
+    if (randomBelow(this.#random, 4) === 0) throw new RaftSnapshotUnavailableError()
     return snapshotOf(this.image.machine)
   }
 }

@@ -1,10 +1,10 @@
-import { assert, below, type LogIndex, type Random, type Term } from '@stratakv/core'
+import { assert, type LogIndex, type Random, randomBelow, type Term } from '@stratakv/core'
 import {
-  AppendMessagesNode,
+  AsyncReadyNode,
+  AsyncStorageNode,
   appendThread,
   applyThread,
   type Entry,
-  type GroupNode,
   type Message,
   type NodeId,
   type NumberedReady,
@@ -12,28 +12,28 @@ import {
   RaftMembershipError,
   type RaftOptions,
   RaftPeerNotFoundError,
+  type RawNode,
   type Ready,
-  ReadyNumbersNode,
   SyncNode,
 } from '@stratakv/raft'
 import { jsonConfChanges } from '../json-conf-changes.ts'
 import { Disk, type Image, lastIndexOf, type MachineState, machineOf, termAt, type Write, written } from './disk.ts'
-import type { Seen, Witness } from './witness.ts'
+import type { InvariantChecker, NodeView } from './invariant-checker.ts'
 
-/** Which node the host embeds. `sync`: {@link SyncNode}. `messages`: {@link AppendMessagesNode}. `numbers`: {@link ReadyNumbersNode}. */
+/** Which node the host embeds. `sync`: {@link SyncNode}. `messages`: {@link AsyncStorageNode}. `numbers`: {@link AsyncReadyNode}. */
 export type NodeKind = 'sync' | 'messages' | 'numbers'
 
 export interface HostDeps {
   readonly kind: NodeKind
   readonly random: Random
-  readonly witness: Witness
+  readonly checker: InvariantChecker
   readonly options: RaftOptions
   /** Sends a message to another node. */
   readonly post: (message: Message) => void
   readonly onRead: (context: Uint8Array, index: LogIndex) => void
 }
 
-/** A node with its disk and state machine, and the work that the node has asked for. */
+/** A node with its disk and state machine, and the work that the node has requested. */
 export class Host {
   readonly id: NodeId
   readonly disk: Disk
@@ -53,19 +53,19 @@ export class Host {
     this.#driver = this.#start()
   }
 
-  get node(): GroupNode {
+  get node(): RawNode {
     return this.#driver.node
   }
 
-  get seen(): Seen {
+  get view(): NodeView {
     return { status: this.node.status, durable: this.disk.durable, log: this.#log }
   }
 
   /** Calls the node, then lets the checker verify it. */
-  do(what: (node: GroupNode) => void): void {
+  do(what: (node: RawNode) => void): void {
     assert(this.isUp, 'a node that is down does nothing')
     what(this.node)
-    this.#deps.witness.changed(this.seen)
+    this.#deps.checker.changed(this.view)
   }
 
   get hasWork(): boolean {
@@ -74,16 +74,16 @@ export class Host {
 
   /** Does one piece of work, drawn at random: takes a Ready, writes, or applies entries. */
   work(): void {
-    const { random, witness } = this.#deps
-    if (this.node.hasReady && (!this.#driver.hasWork || below(random, 2) === 0)) this.#driver.takeReady()
+    const { random, checker } = this.#deps
+    if (this.node.hasReady && (!this.#driver.hasWork || randomBelow(random, 2) === 0)) this.#driver.takeReady()
     else if (this.#driver.hasWork) this.#driver.work()
-    witness.changed(this.seen)
+    checker.changed(this.view)
   }
 
   crash(): void {
     this.isUp = false
-    this.disk.crash(this.#driver.begun)
-    this.#deps.witness.crashed(this.id)
+    this.disk.crash(this.#driver.pendingWrites)
+    this.#deps.checker.crashed(this.id)
   }
 
   restart(): void {
@@ -92,7 +92,7 @@ export class Host {
     this.#log = this.disk.image
     this.machine = this.disk.image.machine
     this.#driver = this.#start()
-    this.#deps.witness.changed(this.seen)
+    this.#deps.checker.changed(this.view)
   }
 
   /** Makes the state machine durable, so that the log can be compacted up to it. */
@@ -114,14 +114,14 @@ export class Host {
     return this.#deps.random
   }
 
-  /** Notes the contents of a new Ready and returns the write that it asks for. */
-  taken({ entries, snapshot, hardState, readStates }: Ready): Write {
-    const { witness, onRead } = this.#deps
+  /** Notes the contents of a new Ready and returns the write that it requires. */
+  recordReady({ entries, snapshot, hardState, readStates }: Ready): Write {
+    const { checker, onRead } = this.#deps
     if (entries.length > 0) {
       const { index } = entries[0]!
       // The entry before the first new one may be the last of the snapshot. Otherwise it is in the log.
       const before = snapshot?.index === index - 1 ? snapshot.term : this.#termBefore(index)
-      witness.appended(entries, before)
+      checker.appended(entries, before)
     }
     const write = { entries, snapshot, hardState }
     const { base, entries: log } = this.#log
@@ -129,14 +129,14 @@ export class Host {
       { ...this.disk.image, machine: { ...this.machine, index: base.index }, base, entries: log },
       write,
     )
-    if (hardState !== undefined) witness.learnt(this.seen, hardState.commit)
+    if (hardState !== undefined) checker.checkCommit(this.view, hardState.commit)
     for (const { index, context } of readStates) onRead(context, index)
     return write
   }
 
   send(messages: readonly Message[]): void {
     for (const message of messages) {
-      this.#deps.witness.sent(message, this.disk.durable)
+      this.#deps.checker.sent(message, this.disk.durable)
       this.#deps.post(message)
     }
   }
@@ -147,7 +147,7 @@ export class Host {
     if (snapshot === undefined) return
     assert(snapshot.index > this.machine.index, 'a snapshot is newer than what it replaces')
     this.machine = machineOf(snapshot)
-    this.#deps.witness.applied(this.id, this.machine.index, this.machine.digest)
+    this.#deps.checker.applied(this.id, this.machine.index, this.machine.digest)
   }
 
   /** Applies committed entries, which must be durable here. Entries that a snapshot has brought in the meantime are skipped. */
@@ -166,17 +166,14 @@ export class Host {
         }
       }
       this.machine = { index, term, confState, digest: digestOf(this.machine.digest, data) }
-      this.#deps.witness.applied(this.id, index, this.machine.digest)
-      this.#deps.witness.changed(this.seen)
+      this.#deps.checker.applied(this.id, index, this.machine.digest)
+      this.#deps.checker.changed(this.view)
     }
   }
 
   #termBefore(index: LogIndex): Term {
     const before = termAt(this.#log, index - 1)
-    assert(
-      before !== undefined,
-      `node ${this.id}: gap before ${index}, the log ends at ${lastIndexOf(this.#log)}`,
-    )
+    assert(before !== undefined, `node ${this.id}: gap before ${index}, the log ends at ${lastIndexOf(this.#log)}`)
     return before
   }
 }
@@ -189,10 +186,10 @@ function digestOf(before: number, data: Uint8Array): number {
 
 /** Does the work of a host, in the way that one kind of node requires. */
 interface Driver {
-  readonly node: GroupNode
+  readonly node: RawNode
   readonly hasWork: boolean
-  /** Writes that the node has asked for and that have not reached the disk. */
-  readonly begun: readonly Write[]
+  /** Writes that the node has requested and that have not reached the disk. */
+  readonly pendingWrites: readonly Write[]
   takeReady(): void
   work(): void
 }
@@ -200,7 +197,7 @@ interface Driver {
 class SyncDriver implements Driver {
   readonly node: SyncNode
   readonly hasWork = false
-  readonly begun: readonly Write[] = []
+  readonly pendingWrites: readonly Write[] = []
   readonly #host: Host
 
   constructor(deps: RaftDeps, options: RaftOptions, host: Host) {
@@ -211,7 +208,7 @@ class SyncDriver implements Driver {
   takeReady(): void {
     const host = this.#host
     const ready = this.node.ready()
-    const write = host.taken(ready)
+    const write = host.recordReady(ready)
     host.disk.write(write)
     if (ready.mustSync || ready.snapshot !== undefined) host.disk.sync()
     host.installed(write)
@@ -224,13 +221,13 @@ class SyncDriver implements Driver {
 }
 
 class MessagesDriver implements Driver {
-  readonly node: AppendMessagesNode
+  readonly node: AsyncStorageNode
   readonly #host: Host
   readonly #appends: Message[] = []
   readonly #applies: Message[] = []
 
   constructor(deps: RaftDeps, options: RaftOptions, host: Host) {
-    this.node = new AppendMessagesNode(deps, options)
+    this.node = new AsyncStorageNode(deps, options)
     this.#host = host
   }
 
@@ -238,13 +235,13 @@ class MessagesDriver implements Driver {
     return this.#appends.length + this.#applies.length > 0
   }
 
-  get begun(): readonly Write[] {
+  get pendingWrites(): readonly Write[] {
     return this.#appends.map(writeOf)
   }
 
   takeReady(): void {
     const ready = this.node.ready()
-    this.#host.taken(ready)
+    this.#host.recordReady(ready)
     for (const message of ready.messages) {
       if (message.to === appendThread) this.#appends.push(message)
       else if (message.to === applyThread) this.#applies.push(message)
@@ -253,7 +250,7 @@ class MessagesDriver implements Driver {
   }
 
   work(): void {
-    const isAppend = this.#applies.length === 0 || (this.#appends.length > 0 && below(this.#host.random, 2) === 0)
+    const isAppend = this.#applies.length === 0 || (this.#appends.length > 0 && randomBelow(this.#host.random, 2) === 0)
     if (isAppend) {
       const work = this.#appends.shift()!
       const write = writeOf(work)
@@ -290,13 +287,13 @@ function writeOf({ term, vote, commit, entries, snapshot }: Message): Write {
 }
 
 class NumbersDriver implements Driver {
-  readonly node: ReadyNumbersNode
+  readonly node: AsyncReadyNode
   readonly #host: Host
   readonly #writes: { readonly ready: NumberedReady; readonly write: Write }[] = []
   readonly #applies: Entry[] = []
 
   constructor(deps: RaftDeps, options: RaftOptions, host: Host) {
-    this.node = new ReadyNumbersNode(deps, options)
+    this.node = new AsyncReadyNode(deps, options)
     this.#host = host
   }
 
@@ -304,23 +301,23 @@ class NumbersDriver implements Driver {
     return this.#writes.length + this.#applies.length > 0
   }
 
-  get begun(): readonly Write[] {
+  get pendingWrites(): readonly Write[] {
     return this.#writes.map(({ write }) => write)
   }
 
   takeReady(): void {
     const ready = this.node.ready()
-    this.#writes.push({ ready, write: this.#host.taken(ready) })
+    this.#writes.push({ ready, write: this.#host.recordReady(ready) })
     this.#host.send(ready.messages)
     this.#applies.push(...ready.committedEntries)
   }
 
   work(): void {
-    const isWrite = this.#applies.length === 0 || (this.#writes.length > 0 && below(this.#host.random, 2) === 0)
-    if (isWrite) this.#persist(1 + below(this.#host.random, this.#writes.length))
+    const isWrite = this.#applies.length === 0 || (this.#writes.length > 0 && randomBelow(this.#host.random, 2) === 0)
+    if (isWrite) this.#persist(1 + randomBelow(this.#host.random, this.#writes.length))
     else {
       // Applies any number of entries, not only whole Readies.
-      const entries = this.#applies.splice(0, 1 + below(this.#host.random, this.#applies.length))
+      const entries = this.#applies.splice(0, 1 + randomBelow(this.#host.random, this.#applies.length))
       this.#host.apply(entries)
       this.node.appliedTo(entries.at(-1)!.index)
     }

@@ -1,4 +1,4 @@
-import { below, type Random } from '@stratakv/core'
+import { type Random, randomBelow } from '@stratakv/core'
 import type { Message, NodeId } from '@stratakv/raft'
 
 /** Messages in flight. They are randomly dropped, duplicated or reordered, and dropped between partitions. */
@@ -35,11 +35,11 @@ export class Network {
   next(): { readonly message: Message; readonly isLost: boolean } | undefined {
     if (this.#messages.length === 0) return undefined
     const random = this.#random
-    const isInOrder = this.faultPercent === 0 || below(random, 3) > 0
-    const at = isInOrder ? 0 : below(random, this.#messages.length)
+    const isInOrder = this.faultPercent === 0 || randomBelow(random, 3) > 0
+    const at = isInOrder ? 0 : randomBelow(random, this.#messages.length)
     const message = this.#messages[at]!
-    const isFaulty = below(random, 100) < this.faultPercent
-    if (isFaulty && below(random, 2) === 0) return { message, isLost: false }
+    const isFaulty = randomBelow(random, 100) < this.faultPercent
+    if (isFaulty && randomBelow(random, 2) === 0) return { message, isLost: false }
     this.#messages.splice(at, 1)
     return { message, isLost: isFaulty || this.#cut.has(message.from) !== this.#cut.has(message.to) }
   }

@@ -1,21 +1,21 @@
-import { assert, below, type LogIndex, type Random } from '@stratakv/core'
+import { assert, type LogIndex, type Random, randomBelow } from '@stratakv/core'
 import {
   type ConfChangeSingle,
   type ConfChangeTransition,
   type ConfState,
-  type GroupNode,
   isJoint,
   isVoter,
   type NodeId,
   type RaftOptions,
   RaftPeerNotFoundError,
   RaftProposalDroppedError,
+  type RawNode,
 } from '@stratakv/raft'
 import { changeData } from '../json-conf-changes.ts'
 import type { Image, MachineState } from './disk.ts'
 import { Host, type NodeKind } from './host.ts'
+import { InvariantChecker } from './invariant-checker.ts'
 import { Network } from './network.ts'
-import { Witness } from './witness.ts'
 
 /** The group begins after a snapshot, like a region that was split from another. */
 const firstIndex = 5
@@ -24,7 +24,7 @@ const firstIndex = 5
 export class Simulation {
   readonly #random: Random
   readonly #network: Network
-  readonly #witness: Witness
+  readonly #checker: InvariantChecker
   readonly #hosts = new Map<NodeId, Host>()
   readonly #kind: NodeKind
   readonly #options: Omit<RaftOptions, 'id'>
@@ -36,32 +36,32 @@ export class Simulation {
     this.#random = random
     this.#kind = kind
     this.#network = new Network(random)
-    this.#witness = new Witness(() => [...this.#hosts.values()].map(({ seen }) => seen))
-    this.#options = optionsBy(random)
-    const voterCount = 1 + below(random, 5)
+    this.#checker = new InvariantChecker(() => [...this.#hosts.values()].map(({ view }) => view))
+    this.#options = randomOptions(random)
+    const voterCount = 1 + randomBelow(random, 5)
     const voters = Array.from({ length: voterCount }, (_, at) => at + 1)
     const confState = { voters, learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
     const machine = { index: firstIndex, term: 1, confState, digest: 1 }
-    this.#witness.began(firstIndex, 1, 1)
+    this.#checker.initialize(firstIndex, 1, 1)
     for (const id of voters) this.#add(id, machine)
   }
 
   get maxApplied(): LogIndex {
-    return this.#witness.maxApplied
+    return this.#checker.maxApplied
   }
 
   /** Performs one random action. */
   step(): void {
-    const host = this.#any()
-    if (this.#one(3)) {
+    const host = this.#randomHost()
+    if (this.#oneIn(3)) {
       this.#deliver()
       return
     }
-    if (host.hasWork && this.#one(2)) {
+    if (host.hasWork && this.#oneIn(2)) {
       host.work()
       return
     }
-    const what = below(this.#random, 100)
+    const what = randomBelow(this.#random, 100)
     if (what < 50) {
       if (host.isUp) host.do((node) => node.tick())
     } else if (what < 72) this.#propose(host)
@@ -71,10 +71,10 @@ export class Simulation {
     else if (what < 90) this.#crash(host)
     else if (what < 94) {
       if (!host.isUp) host.restart()
-    } else if (what < 96) this.#handle(host)
-    else if (what < 97) this.#network.cut(new Set([...this.#hosts.keys()].filter(() => this.#one(2))))
+    } else if (what < 96) this.#disturbLeadership(host)
+    else if (what < 97) this.#network.cut(new Set([...this.#hosts.keys()].filter(() => this.#oneIn(2))))
     else if (what < 99) this.#network.heal()
-    else this.#network.faultPercent = this.#one(2) ? 0 : below(this.#random, 40)
+    else this.#network.faultPercent = this.#oneIn(2) ? 0 : randomBelow(this.#random, 40)
   }
 
   /** Stops all faults. The group must then elect a leader and apply a proposal on all members. */
@@ -107,8 +107,10 @@ export class Simulation {
         if (leader.node.lastIndex >= next) wanted = next
       } else if (wanted > 0 && members.every(({ machine }) => machine.index >= wanted)) return
     }
-    const how = [...this.#hosts.values()].map(({ node }) => JSON.stringify({ ...node.status, membership: undefined }))
-    throw new Error(`the group did not converge:\n${how.join('\n')}`)
+    const statuses = [...this.#hosts.values()].map(({ node }) =>
+      JSON.stringify({ ...node.status, membership: undefined }),
+    )
+    throw new Error(`the group did not converge:\n${statuses.join('\n')}`)
   }
 
   /**
@@ -158,7 +160,12 @@ export class Simulation {
   #add(id: NodeId, machine: MachineState | undefined): void {
     const image: Image =
       machine === undefined
-        ? { hardState: { term: 0, vote: 0, commit: 0 }, base: { index: 0, term: 0 }, entries: [], machine: nothing }
+        ? {
+            hardState: { term: 0, vote: 0, commit: 0 },
+            base: { index: 0, term: 0 },
+            entries: [],
+            machine: emptyMachine,
+          }
         : {
             hardState: { term: machine.term, vote: 0, commit: machine.index },
             base: { index: machine.index, term: machine.term },
@@ -169,10 +176,10 @@ export class Simulation {
       {
         kind: this.#kind,
         random: this.#random,
-        witness: this.#witness,
+        checker: this.#checker,
         options: { ...this.#options, id },
         post: (message) => this.#network.post(message),
-        onRead: (context, index) => this.#answered(context, index),
+        onRead: (context, index) => this.#checkRead(context, index),
       },
       image,
     )
@@ -187,7 +194,7 @@ export class Simulation {
     if (message.type === 'snapshot' && from?.isUp === true) {
       // Every snapshot is reported, because a leader sends nothing else to the follower until then.
       from.do((node) => node.reportSnapshot(message.to, !isLost))
-    } else if (isLost && from?.isUp === true && this.#one(8)) from.do((node) => node.reportUnreachable(message.to))
+    } else if (isLost && from?.isUp === true && this.#oneIn(8)) from.do((node) => node.reportUnreachable(message.to))
     if (isLost) return
     // A new member starts empty when its first message arrives.
     if (!this.#hosts.has(message.to)) this.#add(message.to, undefined)
@@ -196,37 +203,37 @@ export class Simulation {
   }
 
   #propose(host: Host): void {
-    const size = this.#one(10) ? 200 : below(this.#random, 20)
+    const size = this.#oneIn(10) ? 200 : randomBelow(this.#random, 20)
     const data = new TextEncoder().encode(`${++this.#proposalCount}:${'x'.repeat(size)}`)
     this.#try(host, (node) => {
-      if (this.#one(2)) node.propose(data)
+      if (this.#oneIn(2)) node.propose(data)
       else node.proposeAll([data, data.subarray(0, -1), data])
     })
   }
 
   #changeMembers(host: Host): void {
-    const id = (): NodeId => 1 + below(this.#random, 6)
+    const id = (): NodeId => 1 + randomBelow(this.#random, 6)
     const types = ['add-node', 'add-node', 'add-learner-node', 'remove-node'] as const
-    const single = (): ConfChangeSingle => ({ type: types[below(this.#random, types.length)]!, nodeId: id() })
-    const what = below(this.#random, 4)
+    const single = (): ConfChangeSingle => ({ type: types[randomBelow(this.#random, types.length)]!, nodeId: id() })
+    const what = randomBelow(this.#random, 4)
     if (what === 0) {
       this.#try(host, (node) => node.proposeConfChange('conf-change', changeData('auto', single())))
       return
     }
     const transitions: readonly ConfChangeTransition[] = ['auto', 'implicit', 'explicit']
-    const transition = transitions[below(this.#random, 3)]!
-    const changes = what === 1 ? [] : Array.from({ length: 1 + below(this.#random, 3) }, single)
+    const transition = transitions[randomBelow(this.#random, 3)]!
+    const changes = what === 1 ? [] : Array.from({ length: 1 + randomBelow(this.#random, 3) }, single)
     const data = changeData(what === 1 ? 'auto' : transition, ...changes)
     this.#try(host, (node) => node.proposeConfChange('conf-change-v2', data))
   }
 
   #read(host: Host): void {
     const key = `read ${++this.readCount}`
-    this.#reads.set(key, this.#witness.maxApplied)
+    this.#reads.set(key, this.#checker.maxApplied)
     this.#try(host, (node) => node.readIndex(new TextEncoder().encode(key)))
   }
 
-  #answered(context: Uint8Array, index: LogIndex): void {
+  #checkRead(context: Uint8Array, index: LogIndex): void {
     const key = new TextDecoder().decode(context)
     const before = this.#reads.get(key)
     assert(before !== undefined, `unexpected read state for ${key}`)
@@ -236,19 +243,19 @@ export class Simulation {
   #store(host: Host): void {
     if (!host.isUp) return
     host.store()
-    if (this.#one(2)) return
+    if (this.#oneIn(2)) return
     const { base, machine } = host.disk.durable
     const count = machine.index - base.index
-    if (count > 0) host.disk.compact(base.index + 1 + below(this.#random, count))
+    if (count > 0) host.disk.compact(base.index + 1 + randomBelow(this.#random, count))
   }
 
   #crash(host: Host): void {
     if (host.isUp) host.crash()
   }
 
-  #handle(host: Host): void {
-    const to = 1 + below(this.#random, 6)
-    const what = below(this.#random, 4)
+  #disturbLeadership(host: Host): void {
+    const to = 1 + randomBelow(this.#random, 6)
+    const what = randomBelow(this.#random, 4)
     this.#try(host, (node) => {
       if (what < 2) node.transferLeader(to)
       else if (what === 2) node.campaign()
@@ -256,7 +263,7 @@ export class Simulation {
     })
   }
 
-  #try(host: Host, what: (node: GroupNode) => void): void {
+  #try(host: Host, what: (node: RawNode) => void): void {
     if (!host.isUp) return
     try {
       host.do(what)
@@ -265,38 +272,38 @@ export class Simulation {
     }
   }
 
-  #any(): Host {
+  #randomHost(): Host {
     const hosts = [...this.#hosts.values()]
-    return hosts[below(this.#random, hosts.length)]!
+    return hosts[randomBelow(this.#random, hosts.length)]!
   }
 
   /** True once in `of` calls, on average. */
-  #one(of: number): boolean {
-    return below(this.#random, of) === 0
+  #oneIn(of: number): boolean {
+    return randomBelow(this.#random, of) === 0
   }
 }
 
-const nobody: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
-const nothing: MachineState = { index: 0, term: 0, confState: nobody, digest: 0 }
+const noMembers: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
+const emptyMachine: MachineState = { index: 0, term: 0, confState: noMembers, digest: 0 }
 
-function optionsBy(random: Random): Omit<RaftOptions, 'id'> {
-  const flag = (): boolean => below(random, 2) === 0
-  const heartbeatTicks = 1 + below(random, 2)
+function randomOptions(random: Random): Omit<RaftOptions, 'id'> {
+  const flag = (): boolean => randomBelow(random, 2) === 0
+  const heartbeatTicks = 1 + randomBelow(random, 2)
   const limits = [0, 60, 300] as const
   const preVote = flag()
   return {
     heartbeatTicks,
-    electionTicks: heartbeatTicks + 2 + below(random, 6),
+    electionTicks: heartbeatTicks + 2 + randomBelow(random, 6),
     checkQuorum: flag(),
     preVote,
-    stepsDownOnRemoval: flag(),
-    reportsCommit: flag(),
-    ...(flag() ? { maxMessageBytes: limits[below(random, 3)]! } : {}),
-    ...(flag() ? { maxApplyingBytes: 1 + below(random, 200) } : {}),
-    ...(flag() ? { maxUncommittedBytes: 1 + below(random, 300) } : {}),
-    ...(flag() ? { maxInflightCount: 1 + below(random, 4) } : {}),
-    ...(flag() ? { maxInflightBytes: 1 + below(random, 300) } : {}),
-    tellsCommitLater: flag(),
-    avoidsSplitVotes: preVote && flag(),
+    stepDownOnRemoval: flag(),
+    reportCommit: flag(),
+    ...(flag() ? { maxMessageBytes: limits[randomBelow(random, 3)]! } : {}),
+    ...(flag() ? { maxApplyingBytes: 1 + randomBelow(random, 200) } : {}),
+    ...(flag() ? { maxUncommittedBytes: 1 + randomBelow(random, 300) } : {}),
+    ...(flag() ? { maxInflightCount: 1 + randomBelow(random, 4) } : {}),
+    ...(flag() ? { maxInflightBytes: 1 + randomBelow(random, 300) } : {}),
+    skipBroadcastCommit: flag(),
+    avoidSplitVotes: preVote && flag(),
   }
 }

@@ -53,7 +53,7 @@ export interface AppliedEntry {
   readonly steps: readonly EngineStep[]
   readonly effect: ApplyEffect | undefined
   /** Set if the entry was rejected and has no effect. */
-  readonly refusal: Error | undefined
+  readonly rejection: Error | undefined
   /**
    * True for an entry without a command: a new leader's no-op, or the replacement for a conf change that Raft rejected.
    */
@@ -73,7 +73,7 @@ export interface ApplyTarget {
    * Called when entries are staged in the write batch: their result is final, but not in the engine yet. Called in log
    * order, possibly not for all entries.
    */
-  onDecided(entries: readonly AppliedEntry[]): void
+  onStaged(entries: readonly AppliedEntry[]): void
   /** The command of an entry, if this replica proposed it and still has the decoded form. */
   commandAt(position: LogPosition): RegionCommand | undefined
   /** Called when entries are in the engine and visible to new snapshots. Called in log order for all entries. */
@@ -89,7 +89,7 @@ export interface ApplyContext {
   readonly confChanges: ConfChangeCodec
   /** Looks up this store's replica of a merge source. */
   readonly sourceOf: (regionId: RegionId) => MergeSource | undefined
-  /** See `ReplicaLives.reserveSplit`. */
+  /** See `ReplicaLifecycle.reserveSplit`. */
   readonly reserveSplit: (created: Region) => boolean
 }
 
@@ -110,9 +110,9 @@ export function applyEntry(
   // Avoid spread syntax: it is slow, and makes V8 give objects of the same shape different hidden classes.
   const after: RegionState = { region, progress: { applied, truncated: progress.truncated }, merging }
   const command = known ?? commandOf(entry, confChanges)
-  if (command === undefined) return { ...nothing(after, undefined), isEmpty: true }
-  const refusal = epochRefusal(state.region, command)
-  if (refusal !== undefined) return nothing(after, refusal)
+  if (command === undefined) return { ...noEffect(after, undefined), isEmpty: true }
+  const rejection = epochError(state.region, command)
+  if (rejection !== undefined) return noEffect(after, rejection)
   const { body } = command
   switch (body.type) {
     case 'write':
@@ -120,64 +120,64 @@ export function applyEntry(
     case 'compact-log': {
       const { truncated } = state.progress
       // The command is a no-op if the entries are already compacted. It never compacts its own entry.
-      const isWanted = body.index > truncated.index && body.index < entry.index
+      const isEffective = body.index > truncated.index && body.index < entry.index
       // The target of a merge needs the log of the source.
-      if (!isWanted || state.merging !== undefined) return nothing(after, undefined)
+      if (!isEffective || state.merging !== undefined) return noEffect(after, undefined)
       const to = { index: body.index, term: body.term }
       return {
-        ...nothing({ ...after, progress: { ...after.progress, truncated: to } }, undefined),
+        ...noEffect({ ...after, progress: { ...after.progress, truncated: to } }, undefined),
         effect: { type: 'compact-log', truncated: to },
       }
     }
     case 'change-peers':
-      return orRefused(after, () => {
+      return catchRejection(after, () => {
         const region = changePeers(state.region, body.changes)
         return {
-          ...nothing({ ...after, region }, undefined),
+          ...noEffect({ ...after, region }, undefined),
           steps: [regionStateStep(region)],
           effect: { type: 'change-peers', change: confChangeOf(body.changes, noBytes), before: state.region },
         }
       })
     case 'split':
-      return orRefused(after, () => {
+      return catchRejection(after, () => {
         const { derived, created } = splitRegion(state.region, body.parts, body.rightDerive)
         const steps = [
           regionStateStep(derived),
           ...created
             .filter(context.reserveSplit)
-            .flatMap((region) => [regionStateStep(region), freshApplyStep(region)]),
+            .flatMap((region) => [regionStateStep(region), initialApplyStateStep(region)]),
         ]
-        return { ...nothing({ ...after, region: derived }, undefined), steps, effect: { type: 'split', created } }
+        return { ...noEffect({ ...after, region: derived }, undefined), steps, effect: { type: 'split', created } }
       })
     case 'prepare-merge':
-      return orRefused(after, () => {
+      return catchRejection(after, () => {
         const { target, minIndex } = body
         const region = preparedRegion(state.region, target)
         const merging = { target, minIndex, commit: entry.index }
         return {
-          ...nothing({ ...after, region, merging }, undefined),
+          ...noEffect({ ...after, region, merging }, undefined),
           steps: [regionStateStep(region, 'merging', merging)],
           effect: { type: 'prepare-merge' },
         }
       })
     case 'rollback-merge':
-      return orRefused(after, () => {
+      return catchRejection(after, () => {
         const region = rolledBackRegion(state.region, state.merging, body.commit)
         return {
-          ...nothing({ ...after, region, merging: undefined }, undefined),
+          ...noEffect({ ...after, region, merging: undefined }, undefined),
           steps: [regionStateStep(region)],
           effect: { type: 'rollback-merge' },
         }
       })
     case 'compute-hash':
       return {
-        ...nothing(after, undefined),
+        ...noEffect(after, undefined),
         effect: { type: 'compute-hash', index: entry.index, context: body.context },
       }
     case 'verify-hash':
-      return { ...nothing(after, undefined), effect: { type: 'verify-hash', index: body.index, hash: body.hash } }
+      return { ...noEffect(after, undefined), effect: { type: 'verify-hash', index: body.index, hash: body.hash } }
     case 'commit-merge':
-      return orRefused(after, () => applyCommitMerge(after, body, context))
+      return catchRejection(after, () => applyCommitMerge(after, body, context))
   }
 }
 
@@ -203,7 +203,7 @@ function applyCommitMerge(
     { type: 'put', cf: 'raft', key: applyStateKey(region.id), value: encodeApplyState(after.progress) },
   ]
   return {
-    ...nothing({ ...after, region }, undefined),
+    ...noEffect({ ...after, region }, undefined),
     steps,
     effect: { type: 'commit-merge', source, caughtUp },
   }
@@ -237,16 +237,16 @@ export function commandOf({ type, data }: Entry, confChanges: ConfChangeCodec): 
   return change.context.length === 0 ? undefined : decodeCommand(change.context)
 }
 
-function nothing(after: RegionState, refusal: Error | undefined): AppliedEntry {
-  return { after, steps: [], effect: undefined, refusal, isEmpty: false, bytesWritten: 0, keysWritten: 0 }
+function noEffect(after: RegionState, rejection: Error | undefined): AppliedEntry {
+  return { after, steps: [], effect: undefined, rejection, isEmpty: false, bytesWritten: 0, keysWritten: 0 }
 }
 
-function orRefused(after: RegionState, run: () => AppliedEntry): AppliedEntry {
+function catchRejection(after: RegionState, run: () => AppliedEntry): AppliedEntry {
   try {
     return run()
   } catch (error) {
     if (error instanceof PeerChangeError || error instanceof SplitError || error instanceof MergeError)
-      return nothing(after, error)
+      return noEffect(after, error)
     throw error
   }
 }
@@ -255,7 +255,7 @@ function orRefused(after: RegionState, run: () => AppliedEntry): AppliedEntry {
  * Returns an error if the region's epoch has changed since the command was proposed. This keeps a region from writing
  * keys that it no longer owns after a split or merge.
  */
-export function epochRefusal(region: Region, { epoch, body }: RegionCommand): EpochNotMatchError | undefined {
+export function epochError(region: Region, { epoch, body }: RegionCommand): EpochNotMatchError | undefined {
   const checks = epochChecks(body)
   const isSame =
     (!checks.version || epoch.version === region.epoch.version) &&
@@ -269,8 +269,8 @@ function applyWrite(after: RegionState, changes: readonly Modify[]): AppliedEntr
   let bytesWritten = 0
   for (const change of changes) {
     if (change.type === 'delete-range') {
-      if (!holdsRange(region, change.start, change.end)) {
-        return nothing(after, new KeyNotInRegionError(change.start, region))
+      if (!containsRange(region, change.start, change.end)) {
+        return noEffect(after, new KeyNotInRegionError(change.start, region))
       }
       bytesWritten += change.start.length + change.end.length
       const { type, cf, start, end } = change
@@ -278,7 +278,7 @@ function applyWrite(after: RegionState, changes: readonly Modify[]): AppliedEntr
       continue
     }
     if (!keyInRange(change.key, region.startKey, region.endKey)) {
-      return nothing(after, new KeyNotInRegionError(change.key, region))
+      return noEffect(after, new KeyNotInRegionError(change.key, region))
     }
     const { cf } = change
     const key = dataKey(change.key)
@@ -293,7 +293,7 @@ function applyWrite(after: RegionState, changes: readonly Modify[]): AppliedEntr
     after,
     steps,
     effect: undefined,
-    refusal: undefined,
+    rejection: undefined,
     isEmpty: false,
     bytesWritten,
     keysWritten: changes.length,
@@ -301,7 +301,7 @@ function applyWrite(after: RegionState, changes: readonly Modify[]): AppliedEntr
 }
 
 /** True when the region contains all keys of `[start, end)`. An empty `end` means that the range has no upper bound. */
-function holdsRange({ startKey, endKey }: Region, start: Uint8Array, end: Uint8Array): boolean {
+function containsRange({ startKey, endKey }: Region, start: Uint8Array, end: Uint8Array): boolean {
   if (!keyInRange(start, startKey, endKey)) return false
   return endKey.length === 0 || (end.length > 0 && compareBytes(end, endKey) <= 0)
 }
@@ -310,6 +310,6 @@ function regionStateStep(region: Region, state?: RegionRecordState, merge?: Merg
   return { type: 'put', cf: 'raft', key: regionStateKey(region.id), value: encodeRegionState(region, state, merge) }
 }
 
-function freshApplyStep({ id }: Region): KeyChange {
+function initialApplyStateStep({ id }: Region): KeyChange {
   return { type: 'put', cf: 'raft', key: applyStateKey(id), value: encodeInitialApplyState() }
 }

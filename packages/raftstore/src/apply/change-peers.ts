@@ -73,7 +73,8 @@ export function changePeers(region: Region, changes: readonly PeerConfChange[]):
 }
 
 function leaveJoint(region: Region): Region {
-  if (!isJointRegion(region)) throw new PeerChangeError(region, 'cannot leave a joint configuration: the region is not in one')
+  if (!isJointRegion(region))
+    throw new PeerChangeError(region, 'cannot leave a joint configuration: the region is not in one')
   let changeCount = 0
   const peers = region.peers.map((peer): Peer => {
     if (!isJointRole(peer.role)) return peer

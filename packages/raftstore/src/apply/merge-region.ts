@@ -10,34 +10,34 @@ export class MergeError extends StrataError {
 }
 
 /** True when one of the regions begins where the other ends. */
-export function areNeighbours(left: Region, right: Region): boolean {
-  return meets(left, right) || meets(right, left)
+export function areAdjacent(left: Region, right: Region): boolean {
+  return precedes(left, right) || precedes(right, left)
 }
 
-function meets({ endKey }: Region, { startKey }: Region): boolean {
+function precedes({ endKey }: Region, { startKey }: Region): boolean {
   return endKey.length > 0 && compareBytes(endKey, startKey) === 0
 }
 
 /** True when the regions have peers on the same stores, with the same roles. */
 export function haveSameStores({ peers: left }: Region, { peers: right }: Region): boolean {
-  const isThere = (storeId: number, role: string) =>
+  const hasEtcd = (storeId: number, role: string) =>
     right.some((peer) => peer.storeId === storeId && peer.role === role)
-  return left.length === right.length && left.every(({ storeId, role }) => isThere(storeId, role))
+  return left.length === right.length && left.every(({ storeId, role }) => hasEtcd(storeId, role))
 }
 
 /** The source region after PrepareMerge. Its new epoch rejects requests that carry the old one. @throws MergeError */
 export function preparedRegion(region: Region, target: Region): Region {
-  if (!areNeighbours(region, target)) throw new MergeError(region, `region ${target.id} is not adjacent`)
+  if (!areAdjacent(region, target)) throw new MergeError(region, `region ${target.id} is not adjacent`)
   const { confVer, version } = region.epoch
   return { ...region, epoch: { confVer: confVer + 1, version: version + 1 } }
 }
 
 /** The target region after CommitMerge. Its version is greater than both previous versions. @throws MergeError */
 export function mergedRegion(target: Region, source: Region): Region {
-  const isBehind = meets(target, source)
-  if (!isBehind && !meets(source, target)) throw new MergeError(target, `region ${source.id} is not adjacent`)
+  const isSourceOnRight = precedes(target, source)
+  if (!isSourceOnRight && !precedes(source, target)) throw new MergeError(target, `region ${source.id} is not adjacent`)
   const version = Math.max(target.epoch.version, source.epoch.version) + 1
-  const range = isBehind ? { endKey: source.endKey } : { startKey: source.startKey }
+  const range = isSourceOnRight ? { endKey: source.endKey } : { startKey: source.startKey }
   return { ...target, ...range, epoch: { ...target.epoch, version } }
 }
 

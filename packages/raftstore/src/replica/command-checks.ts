@@ -1,6 +1,6 @@
 import { columnFamilies, type Modify, type Region, type RegionId } from '@stratakv/core'
 import type { Entry } from '@stratakv/raft'
-import { epochRefusal } from '../apply/apply-entry.ts'
+import { epochError } from '../apply/apply-entry.ts'
 import { changePeers } from '../apply/change-peers.ts'
 import { SplitError, splitRegion } from '../apply/split-region.ts'
 import type { RegionCommand } from '../command/region-command.ts'
@@ -23,8 +23,8 @@ export function checkCommand(region: Region, command: RegionCommand, limits: Com
   const { body } = command
   if (body.type === 'write') for (const change of body.changes) checkChange(region, change)
   if (body.type !== 'change-peers' && body.type !== 'split') return
-  const refusal = epochRefusal(region, command)
-  if (refusal !== undefined) throw refusal
+  const rejection = epochError(region, command)
+  if (rejection !== undefined) throw rejection
   if (body.type === 'change-peers') {
     changePeers(region, body.changes)
     return

@@ -106,12 +106,12 @@ async function readLog(
 }
 
 /** The state of an uninitialized replica. `hardState` is kept, because the replica may have voted before a restart. */
-export function unknownReplica(id: RegionId, hardState: HardState): LoadedReplica {
+export function uninitializedReplica(id: RegionId, hardState: HardState): LoadedReplica {
   const region = { id, startKey: emptyBytes, endKey: emptyBytes, epoch: { confVer: 0, version: 0 }, peers: [] }
-  const nowhere = { index: 0, term: 0 }
+  const zero = { index: 0, term: 0 }
   return {
     region,
-    progress: { applied: nowhere, truncated: nowhere },
+    progress: { applied: zero, truncated: zero },
     hardState: { ...hardState, commit: 0 },
     entries: [],
   }
@@ -121,7 +121,7 @@ export function unknownReplica(id: RegionId, hardState: HardState): LoadedReplic
  * The state of a replica created by a split. `voted` is the hard state of an uninitialized predecessor, which may have
  * voted.
  */
-export function freshReplica(region: Region, voted: HardState | undefined): LoadedReplica {
+export function replicaFromSplit(region: Region, voted: HardState | undefined): LoadedReplica {
   const hardState = hardStateAt(initialPosition, voted)
   return { region, progress: { applied: initialPosition, truncated: initialPosition }, hardState, entries: [] }
 }

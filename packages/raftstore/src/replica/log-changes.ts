@@ -8,13 +8,13 @@ import { encodeRaftState, raftStateKey } from '../state-records.ts'
  */
 export function logChangesOf(
   regionId: RegionId,
-  { entries, hardState: news, mustSync, snapshot }: NumberedReady,
+  { entries, hardState: changed, mustSync, snapshot }: NumberedReady,
   current: HardState,
   lastIndex: LogIndex,
 ): RaftLogChange[] {
   // Applying a snapshot writes the hard state, but not the entries that follow the snapshot.
   if (!mustSync || (snapshot !== undefined && entries.length === 0)) return []
-  const { term, vote, commit } = news ?? current
+  const { term, vote, commit } = changed ?? current
   const changes: RaftLogChange[] = []
   const first = entries[0]
   if (first !== undefined) {

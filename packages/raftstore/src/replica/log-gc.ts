@@ -35,7 +35,7 @@ export interface LogGcState {
  * are compacted. So is half of an oversized log, so that a down follower cannot make it grow without bound. (TiKV
  * components/raftstore/src/store/fsm/peer.rs, on_raft_gc_log_tick.)
  */
-export function logGcIndex(state: LogGcState, options: LogGcOptions): LogIndex | undefined {
+function logGcIndex(state: LogGcState, options: LogGcOptions): LogIndex | undefined {
   const { firstIndex, lastIndex, applied, replicated } = state
   const isTooLong = applied - firstIndex + 1 > options.maxCount || state.cachedBytes > options.maxBytes
   let keepFrom: LogIndex
@@ -55,7 +55,7 @@ interface Member {
 }
 
 /** The last entry that may be evicted from the entry cache: it is applied, and every active peer has it. */
-export function evictableIndex(applied: LogIndex, members: Iterable<Member>): LogIndex {
+function evictableIndex(applied: LogIndex, members: Iterable<Member>): LogIndex {
   let index = applied
   for (const { match, isRecentlyActive } of members) if (isRecentlyActive) index = Math.min(index, match)
   return index
@@ -65,7 +65,7 @@ export function evictableIndex(applied: LogIndex, members: Iterable<Member>): Lo
 const maxCachedCount = 128
 
 /** The live replica state that log GC reads. */
-export interface LogOwner {
+export interface LogGcContext {
   readonly isLeader: boolean
   readonly log: ReplicaLog
   readonly progress: ApplyProgress
@@ -77,11 +77,11 @@ export interface LogOwner {
  * Raft log GC for one replica: evicts entries from the entry cache, and chooses the index up to which a leader compacts
  * the log.
  */
-export class LogCollector {
-  readonly #replica: LogOwner
+export class RaftLogGc {
+  readonly #replica: LogGcContext
   #reservedRounds = 0
 
-  constructor(replica: LogOwner) {
+  constructor(replica: LogGcContext) {
     this.#replica = replica
   }
 
@@ -104,7 +104,7 @@ export class LogCollector {
   /**
    * Leader only: runs one GC round. Returns the last entry to compact, or `undefined` if a command is not worthwhile.
    */
-  round(options: LogGcOptions): LogIndex | undefined {
+  nextCompactIndex(options: LogGcOptions): LogIndex | undefined {
     const { log, progress, members } = this.#replica
     const applied = progress.applied.index
     const firstIndex = log.firstIndex()

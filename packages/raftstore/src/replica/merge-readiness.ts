@@ -1,7 +1,7 @@
 import { equalBytes, type LogIndex, MergingModeError, NotLeaderError, type Region } from '@stratakv/core'
 import { type Entry, entryBytes, type Progress, RaftUnavailableError } from '@stratakv/raft'
 import { isJointRegion } from '../apply/change-peers.ts'
-import { areNeighbours, haveSameStores, MergeError } from '../apply/merge-region.ts'
+import { areAdjacent, haveSameStores, MergeError } from '../apply/merge-region.ts'
 import type { CommandBody, RegionCommand } from '../command/region-command.ts'
 import { decodeCommand } from '../wire/command-record.ts'
 import type { Replica } from './replica.ts'
@@ -14,7 +14,7 @@ export interface MergeLimits {
   readonly maxEntryBytes: number
 }
 
-export interface MergeFacts {
+export interface MergeContext {
   readonly region: Region
   readonly target: Region
   /** The leader's progress of the other peers. */
@@ -34,31 +34,32 @@ export interface MergeFacts {
  * components/raftstore/src/store/peer.rs, pre_propose_prepare_merge.)
  * @throws MergeError
  */
-export function mergeMinIndex(facts: MergeFacts, limits: MergeLimits): LogIndex {
-  const { region, target, members, committed, lastIndex, persisted, log } = facts
-  const refuse = (detail: string): never => {
+function mergeMinIndex(context: MergeContext, limits: MergeLimits): LogIndex {
+  const { region, target, members, committed, lastIndex, persisted, log } = context
+  const reject = (detail: string): never => {
     throw new MergeError(region, `cannot merge now: ${detail}`)
   }
-  if (isJointRegion(region) || isJointRegion(target)) refuse('the source or the target is in a joint configuration')
-  if (!areNeighbours(region, target)) refuse(`region ${target.id} is not adjacent`)
-  if (!haveSameStores(region, target)) refuse(`region ${target.id} has its peers on different stores`)
+  if (isJointRegion(region) || isJointRegion(target)) reject('the source or the target is in a joint configuration')
+  if (!areAdjacent(region, target)) reject(`region ${target.id} is not adjacent`)
+  if (!haveSameStores(region, target)) reject(`region ${target.id} has its peers on different stores`)
   const matched = Math.min(persisted, ...members.map(({ match }) => match))
   const allCommitted = Math.min(committed, ...members.map((member) => member.committed))
-  if (matched === 0 || members.some(({ state }) => state === 'snapshot')) refuse('a replica is waiting for a snapshot')
+  if (matched === 0 || members.some(({ state }) => state === 'snapshot')) reject('a replica is waiting for a snapshot')
   // Such a snapshot could replace the source's data and log while the merge is being committed.
-  if (matched < facts.sentSnapshotIndex) refuse('a snapshot may be in flight')
-  if (Math.min(allCommitted, matched) + 1 < log.firstIndex()) refuse('a replica needs entries that have been compacted')
-  if (lastIndex - matched > limits.maxLogGap) refuse('the log gap of a replica is too large')
-  if (lastIndex - allCommitted > 2 * limits.maxLogGap) refuse('the commit index of a replica is too far behind')
-  const entries = entriesBehind(log, Math.min(allCommitted, matched), lastIndex) ?? refuse('log entries are still being fetched')
-  if (entries.some(changesRegion)) refuse('an admin command is in flight')
+  if (matched < context.sentSnapshotIndex) reject('a snapshot may be in flight')
+  if (Math.min(allCommitted, matched) + 1 < log.firstIndex()) reject('a replica needs entries that have been compacted')
+  if (lastIndex - matched > limits.maxLogGap) reject('the log gap of a replica is too large')
+  if (lastIndex - allCommitted > 2 * limits.maxLogGap) reject('the commit index of a replica is too far behind')
+  const entries =
+    entriesAfter(log, Math.min(allCommitted, matched), lastIndex) ?? reject('log entries are still being fetched')
+  if (entries.some(changesRegion)) reject('an admin command is in flight')
   const bytes = entries.filter(({ index }) => index > matched).reduce((sum, entry) => sum + entryBytes(entry), 0)
-  if (bytes > limits.maxEntryBytes * 0.9) refuse('the entries that a replica lacks do not fit into one Raft entry')
+  if (bytes > limits.maxEntryBytes * 0.9) reject('the entries that a replica lacks do not fit into one Raft entry')
   return matched + 1
 }
 
 /** The entries `(from, to]`; `undefined` while they are being read from the log engine. */
-export function entriesBehind(log: Pick<ReplicaLog, 'entries'>, from: LogIndex, to: LogIndex): Entry[] | undefined {
+export function entriesAfter(log: Pick<ReplicaLog, 'entries'>, from: LogIndex, to: LogIndex): Entry[] | undefined {
   const entries: Entry[] = []
   try {
     while (from + entries.length < to) {
@@ -72,10 +73,10 @@ export function entriesBehind(log: Pick<ReplicaLog, 'entries'>, from: LogIndex, 
 }
 
 /** Commands that do not change the region itself. */
-const harmless: ReadonlySet<CommandBody['type']> = new Set(['write', 'compute-hash', 'verify-hash'])
+const nonMutatingTypes: ReadonlySet<CommandBody['type']> = new Set(['write', 'compute-hash', 'verify-hash'])
 
 function changesRegion({ type, data }: Entry): boolean {
-  return type !== 'normal' || (data.length > 0 && !harmless.has(decodeCommand(data).body.type))
+  return type !== 'normal' || (data.length > 0 && !nonMutatingTypes.has(decodeCommand(data).body.type))
 }
 
 /** True when both are the same region, with the same epoch and range. */
@@ -102,7 +103,7 @@ export function mergeCommand(replica: Replica, target: Region, limits: MergeLimi
   replica.proposeWaiting()
   const members = [...node.progress].filter(([id]) => id !== meta.id).map(([, progress]) => progress)
   const { committed, lastIndex, persisted } = node.status
-  const facts = {
+  const context = {
     sentSnapshotIndex: replica.sentSnapshotIndex,
     region,
     target,
@@ -112,6 +113,6 @@ export function mergeCommand(replica: Replica, target: Region, limits: MergeLimi
     persisted,
     log,
   }
-  const minIndex = mergeMinIndex(facts, limits)
+  const minIndex = mergeMinIndex(context, limits)
   return { epoch: region.epoch, body: { type: 'prepare-merge', target, minIndex } }
 }

@@ -1,5 +1,5 @@
 import type { LogIndex, PeerId } from '@stratakv/core'
-import { ReadyNumbersNode } from '@stratakv/raft'
+import { AsyncReadyNode } from '@stratakv/raft'
 import type { ReplicaLog } from './replica-log.ts'
 import type { ReplicaDeps, ReplicaOptions } from './replica-options.ts'
 
@@ -10,9 +10,9 @@ export function newNode(
   storage: ReplicaLog,
   { confChanges, random }: ReplicaDeps,
   options: ReplicaOptions,
-): ReadyNumbersNode {
+): AsyncReadyNode {
   const { electionTicks, heartbeatTicks, maxMessageBytes, maxInflightCount, maxApplyingBytes } = options
-  return new ReadyNumbersNode(
+  return new AsyncReadyNode(
     { storage, confChanges, random },
     {
       id,
@@ -25,10 +25,10 @@ export function newNode(
       maxApplyingBytes,
       checkQuorum: true,
       preVote: true,
-      stepsDownOnRemoval: true,
-      reportsCommit: true,
-      tellsCommitLater: true,
-      avoidsSplitVotes: true,
+      stepDownOnRemoval: true,
+      reportCommit: true,
+      skipBroadcastCommit: true,
+      avoidSplitVotes: true,
     },
   )
 }

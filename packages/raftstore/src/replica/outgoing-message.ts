@@ -1,9 +1,9 @@
 import type { LogIndex, Peer, Region, RegionId, Term } from '@stratakv/core'
 import { type Message, newMessage } from '@stratakv/raft'
-import type { PeerExtra, PeerMessage } from '../peer-message.ts'
+import type { ExtraMessageKind, PeerMessage } from '../peer-message.ts'
 
 /** The live state of the replica that sends a message. */
-export interface SenderFacts {
+export interface SenderContext {
   readonly regionId: RegionId
   readonly region: Region
   /** The replica's own peer. */
@@ -16,9 +16,9 @@ export interface SenderFacts {
  * Wraps a Raft message with its region and sender. The first messages of a candidate or leader also carry the region's
  * range, because the receiver may have to create a replica from it.
  */
-export function stamped(
+export function toPeerMessage(
   message: Message,
-  { regionId, region, meta }: Pick<SenderFacts, 'regionId' | 'region' | 'meta'>,
+  { regionId, region, meta }: Pick<SenderContext, 'regionId' | 'region' | 'meta'>,
   to: Peer,
 ): PeerMessage {
   const { type, commit } = message
@@ -29,7 +29,7 @@ export function stamped(
 }
 
 /** Builds an ExtraMessage for hibernation. */
-export function extraMessage(replica: SenderFacts, to: Peer, extra: PeerExtra): PeerMessage {
+export function extraMessage(replica: SenderContext, to: Peer, extra: ExtraMessageKind): PeerMessage {
   const { regionId, region, meta, term } = replica
   const message = newMessage('heartbeat', to.id, meta.id, term, { index: replica.node.lastIndex })
   return { regionId, from: meta, to, epoch: region.epoch, range: undefined, isTombstone: false, extra, message }

@@ -8,8 +8,8 @@ import {
   WriteOutcomeUnknownError,
   type WriteStage,
 } from '@stratakv/core'
-import { type ConfChangeCodec, RaftProposalDroppedError, type ReadyNumbersNode } from '@stratakv/raft'
-import { putEntryHead } from '@stratakv/raft/wire'
+import { type AsyncReadyNode, type ConfChangeCodec, RaftProposalDroppedError } from '@stratakv/raft'
+import { putEntryHeader } from '@stratakv/raft/wire'
 import { type AppliedEntry, isPlainWrite } from '../apply/apply-entry.ts'
 import { confChangeOf } from '../apply/change-peers.ts'
 import type { CommandBody, RegionCommand } from '../command/region-command.ts'
@@ -17,7 +17,7 @@ import type { LogPosition } from '../region-state.ts'
 import { encodeCommand } from '../wire/command-record.ts'
 import { encodeWrite } from '../wire/write-record.ts'
 import { type Proposal, Proposals } from './proposals.ts'
-import type { ProposeWaits } from './propose-waits.ts'
+import type { ProposeWaitHistogram } from './propose-wait-histogram.ts'
 
 /** A command that has not been proposed to Raft yet. */
 export interface WaitingCommand {
@@ -27,7 +27,7 @@ export interface WaitingCommand {
 }
 
 /** The commands proposed in one call: several writes, or one admin command. */
-export interface CommandRun {
+export interface CommandBatch {
   readonly waiting: readonly WaitingCommand[]
   /** The encoded commands, in the same order. */
   readonly data: readonly Uint8Array[]
@@ -36,33 +36,33 @@ export interface CommandRun {
 }
 
 /** Groups commands into batches, preserving their order. A batch of several writes is at most `maxBytes` long. */
-export function* runsOf(waiting: readonly WaitingCommand[], maxBytes: number): Iterable<CommandRun> {
-  const newRun = () => ({
+function* batchCommands(waiting: readonly WaitingCommand[], maxBytes: number): Iterable<CommandBatch> {
+  const newBatch = () => ({
     waiting: [] as WaitingCommand[],
     data: [] as Uint8Array[],
-    known: [] as CommandRun['known'][number][],
+    known: [] as CommandBatch['known'][number][],
   })
-  let run = newRun()
+  let batch = newBatch()
   let bytes = 0
   let isWrites = true
-  for (const one of waiting) {
-    const { epoch, body } = one.command
+  for (const item of waiting) {
+    const { epoch, body } = item.command
     const isWrite = body.type === 'write'
     const encoded = isWrite ? encodeWrite(epoch, body.changes) : undefined
-    const data = encoded?.data ?? encodeCommand(one.command)
+    const data = encoded?.data ?? encodeCommand(item.command)
     const fits = isWrite && isWrites && bytes + data.length <= maxBytes
-    if (run.data.length > 0 && !fits) {
-      yield run
-      run = newRun()
+    if (batch.data.length > 0 && !fits) {
+      yield batch
+      batch = newBatch()
       bytes = 0
     }
-    run.waiting.push(one)
-    run.data.push(data)
-    run.known.push(encoded?.command)
+    batch.waiting.push(item)
+    batch.data.push(data)
+    batch.known.push(encoded?.command)
     bytes += data.length
     isWrites = isWrite
   }
-  if (run.data.length > 0) yield run
+  if (batch.data.length > 0) yield batch
 }
 
 /** Flags that travel with an entry. (TiKV components/raftstore/src/store/peer.rs, ProposalContext.) */
@@ -76,27 +76,32 @@ const contexts: Partial<Record<CommandBody['type'], Uint8Array>> = {
  * Followers may learn that these are committed with the next append or heartbeat. All other commands change the region,
  * which clients and other regions wait for.
  */
-const unhurried: ReadonlySet<CommandBody['type']> = new Set(['write', 'compact-log', 'compute-hash', 'verify-hash'])
+const lazyCommitTypes: ReadonlySet<CommandBody['type']> = new Set([
+  'write',
+  'compact-log',
+  'compute-hash',
+  'verify-hash',
+])
 
 /** Proposes a batch to Raft. @throws RaftProposalDroppedError if Raft drops the whole batch */
-export function proposeRun(node: ReadyNumbersNode, confChanges: ConfChangeCodec, { waiting, data }: CommandRun): void {
+function proposeBatch(node: AsyncReadyNode, confChanges: ConfChangeCodec, { waiting, data }: CommandBatch): void {
   const { body } = waiting[0]!.command
   if (body.type === 'write') node.proposeAll(data)
   else if (body.type === 'change-peers') {
     node.proposeConfChange('conf-change-v2', confChanges.encode(confChangeOf(body.changes, data[0]!)))
   } else node.propose(data[0]!, contexts[body.type])
-  if (!unhurried.has(body.type)) node.tellCommitOf(node.lastIndex)
+  if (!lazyCommitTypes.has(body.type)) node.expediteCommit(node.lastIndex)
 }
 
 export interface ProposerDeps {
-  readonly node: ReadyNumbersNode
+  readonly node: AsyncReadyNode
   readonly confChanges: ConfChangeCodec
   readonly clock: Clock
   readonly regionId: RegionId
   /** Shared by all replicas of the store. */
-  readonly waits: ProposeWaits
+  readonly waits: ProposeWaitHistogram
   /** The reason the region cannot accept the command now; `undefined` if it can. */
-  readonly refusalOf: (command: RegionCommand) => Error | undefined
+  readonly rejectionOf: (command: RegionCommand) => Error | undefined
 }
 
 export interface ProposerOptions {
@@ -114,9 +119,9 @@ export class Proposer {
   /** Writes waiting for the next poll round. */
   #waiting: WaitingCommand[] = []
   readonly #proposals = new Proposals()
-  #reshapeIndex: LogIndex = 0
+  #rangeChangeIndex: LogIndex = 0
   #prepareMergeIndex: LogIndex = 0
-  #answeredIndex: LogIndex = 0
+  #ackedIndex: LogIndex = 0
 
   constructor(deps: ProposerDeps, { maxMessageBytes }: ProposerOptions) {
     this.#deps = deps
@@ -129,8 +134,8 @@ export class Proposer {
   }
 
   /** Index of the newest split or merge that this leader has proposed; 0 when it has proposed none. */
-  get reshapeIndex(): LogIndex {
-    return this.#reshapeIndex
+  get rangeChangeIndex(): LogIndex {
+    return this.#rangeChangeIndex
   }
 
   /** Index of the newest merge that this leader has proposed; 0 when it has proposed none. */
@@ -139,8 +144,8 @@ export class Proposer {
   }
 
   /** Index of the newest write that was acknowledged before it was applied; 0 if there was none. */
-  get answeredIndex(): LogIndex {
-    return this.#answeredIndex
+  get ackedIndex(): LogIndex {
+    return this.#ackedIndex
   }
 
   /** Adds a command. A write waits for `flush`. An admin command is proposed immediately, after the waiting writes. */
@@ -157,25 +162,25 @@ export class Proposer {
     if (this.#waiting.length === 0) return
     const waiting = this.#waiting
     this.#waiting = []
-    let goneCount = 0
+    let submittedCount = 0
     try {
-      for (const run of runsOf(waiting, this.#maxMessageBytes)) {
-        goneCount += run.waiting.length
-        this.#propose(run)
+      for (const batch of batchCommands(waiting, this.#maxMessageBytes)) {
+        submittedCount += batch.waiting.length
+        this.#propose(batch)
       }
     } catch (error) {
       // Raft may have accepted the last batch before it failed.
       const unknown = this.#unknown('failure', error)
-      for (const { settle } of waiting.slice(0, goneCount)) settle(unknown)
-      this.#waiting = [...waiting.slice(goneCount), ...this.#waiting]
+      for (const { settle } of waiting.slice(0, submittedCount)) settle(unknown)
+      this.#waiting = [...waiting.slice(submittedCount), ...this.#waiting]
       throw error
     }
   }
 
   /** Proposes a command without waiting for its outcome. A follower forwards it to the leader. */
-  suggest(command: RegionCommand): void {
-    const [run] = runsOf([{ command, settle() {} }], this.#maxMessageBytes)
-    this.#isTaken(run!)
+  proposeOrForward(command: RegionCommand): void {
+    const [batch] = batchCommands([{ command, settle() {} }], this.#maxMessageBytes)
+    this.#tryPropose(batch!)
   }
 
   /** See {@link Proposals.committed}. */
@@ -191,12 +196,12 @@ export class Proposer {
    * Acknowledges the plain writes among staged entries, before they reach the engine. Reads wait until `ackedIndex` is
    * applied, so clients cannot observe the difference.
    */
-  decided(entries: readonly AppliedEntry[]): void {
+  onStaged(entries: readonly AppliedEntry[]): void {
     for (const entry of entries) {
       if (!isPlainWrite(entry)) continue
       const proposal = this.#proposals.at(entry.after.progress.applied)
       if (proposal === undefined) continue
-      this.#answeredIndex = proposal.index
+      this.#ackedIndex = proposal.index
       proposal.settle()
     }
   }
@@ -212,8 +217,8 @@ export class Proposer {
   }
 
   /** The proposals survive a role change, because they may still be committed: see {@link Proposals}. */
-  roleChanged(): void {
-    this.#reshapeIndex = 0
+  onRoleChange(): void {
+    this.#rangeChangeIndex = 0
     this.#prepareMergeIndex = 0
   }
 
@@ -226,43 +231,43 @@ export class Proposer {
    * Stops proposing. Commands that Raft has not seen fail with `rejection`. The outcome of the others is unknown, since
    * they may still be committed.
    */
-  stop(refusal: Error, reason: UnknownOutcomeReason): void {
-    this.#proposals.failAll(this.#unknown(reason, refusal))
-    for (const { settle } of this.#waiting.splice(0)) settle(refusal)
+  stop(rejection: Error, reason: UnknownOutcomeReason): void {
+    this.#proposals.failAll(this.#unknown(reason, rejection))
+    for (const { settle } of this.#waiting.splice(0)) settle(rejection)
   }
 
   #unknown(reason: UnknownOutcomeReason, cause?: unknown): WriteOutcomeUnknownError {
     return new WriteOutcomeUnknownError(this.#deps.regionId, reason, cause === undefined ? undefined : { cause })
   }
 
-  #propose(run: CommandRun): void {
-    const { node, clock, regionId, refusalOf } = this.#deps
+  #propose(batch: CommandBatch): void {
+    const { node, clock, regionId, rejectionOf } = this.#deps
     const { lastIndex: before, term } = node
     const proposedAt = clock.now()
     // A batch is rejected as a whole or not at all.
-    let refusal = refusalOf(run.waiting[0]!.command)
+    let rejection = rejectionOf(batch.waiting[0]!.command)
     // Raft drops proposals during a leader transfer, and the next leader is not known yet.
-    if (refusal === undefined && !this.#isTaken(run)) refusal = new NotLeaderError(regionId, undefined)
-    for (const [at, { command, onStage, settle }] of run.waiting.entries()) {
-      if (refusal !== undefined) {
-        settle(refusal)
+    if (rejection === undefined && !this.#tryPropose(batch)) rejection = new NotLeaderError(regionId, undefined)
+    for (const [at, { command, onStage, settle }] of batch.waiting.entries()) {
+      if (rejection !== undefined) {
+        settle(rejection)
         continue
       }
       const index = before + 1 + at
       const { type } = command.body
-      if (type === 'split' || type === 'prepare-merge') this.#reshapeIndex = index
+      if (type === 'split' || type === 'prepare-merge') this.#rangeChangeIndex = index
       if (type === 'prepare-merge') this.#prepareMergeIndex = index
-      const known = run.known[at]
+      const known = batch.known[at]
       // The entry's term and index are known only now.
-      if (known !== undefined) putEntryHead(run.data[at]!, term, index)
+      if (known !== undefined) putEntryHeader(batch.data[at]!, term, index)
       this.#proposals.push({ index, term, proposedAt, command: known, onStage, settle })
       onStage?.('proposed')
     }
   }
 
-  #isTaken(run: CommandRun): boolean {
+  #tryPropose(batch: CommandBatch): boolean {
     try {
-      proposeRun(this.#deps.node, this.#deps.confChanges, run)
+      proposeBatch(this.#deps.node, this.#deps.confChanges, batch)
       return true
     } catch (error) {
       if (!(error instanceof RaftProposalDroppedError)) throw error

@@ -208,8 +208,8 @@ export class ReplicaLog implements RaftStorage {
         (entries) => {
           this.#isFetching = false
           // The entries may have been compacted or replaced during the read.
-          const isStill = entries.length > 0 && from > this.#truncated && entries.at(-1)!.index <= this.#lastIndex
-          if (!isStill || entries.some(({ index, term }) => this.#terms.at(index) !== term)) return
+          const isStillValid = entries.length > 0 && from > this.#truncated && entries.at(-1)!.index <= this.#lastIndex
+          if (!isStillValid || entries.some(({ index, term }) => this.#terms.at(index) !== term)) return
           this.#fetched = entries
           this.#deps.onFetched()
         },

@@ -3,7 +3,7 @@ import type { ConfChangeCodec, Entry, Snapshot } from '@stratakv/raft'
 import type { AppliedEntry } from '../apply/apply-entry.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import type { CommandLimits } from './command-checks.ts'
-import type { ProposeWaits } from './propose-waits.ts'
+import type { ProposeWaitHistogram } from './propose-wait-histogram.ts'
 import type { ReadEntries } from './replica-log.ts'
 
 export interface ReplicaDeps {
@@ -11,7 +11,7 @@ export interface ReplicaDeps {
   readonly random: Random
   readonly confChanges: ConfChangeCodec
   /** Shared by all replicas of the store. */
-  readonly proposeWaits: ProposeWaits
+  readonly proposeWaits: ProposeWaitHistogram
   readonly readEntries: ReadEntries
   readonly limits: CommandLimits
   /** Called when the log engine fails. The store must stop. */
@@ -23,21 +23,21 @@ export interface ReplicaDeps {
   /** Called when a read waits for staged entries to reach the engine. */
   readonly onReaderWaits: () => void
   /** Sends a message that does not come from the Raft node, after the Raft messages of this poll round. */
-  readonly tell: (message: PeerMessage) => void
+  readonly send: (message: PeerMessage) => void
   /** Called when the replica gains or loses leadership. */
   readonly onRoleChange: (isLeader: boolean) => void
   /** Called before a leader transfer or a merge. See `RegionObservers.beforeHandover`. */
-  readonly beforeHandOver: () => Promise<void> | undefined
+  readonly beforeHandover: () => Promise<void> | undefined
   /** Called when a handover was aborted and the replica is still the leader. */
-  readonly onHandOverEnd: () => void
+  readonly onHandoverAborted: () => void
   /** Checks transactional follower reads. Returns `undefined` during startup, and on a store without transactions. */
   readonly readGuard: () => ReplicaReadGuard | undefined
   /** Returns a Raft snapshot of this replica at index `atLeast` or later; `undefined` while it is being generated. */
-  readonly wantSnapshot: (atLeast: LogIndex) => Snapshot | undefined
+  readonly requestSnapshot: (atLeast: LogIndex) => Snapshot | undefined
 }
 
 /** A replica's Ready: what the store must persist, send and apply for it in one poll round. */
-export interface ReplicaWork {
+export interface ReplicaReady {
   /** To be written to the log engine. When they are durable, the store calls `Replica.durable`. */
   readonly changes: readonly RaftLogChange[]
   /** To be sent immediately. */
@@ -56,7 +56,7 @@ export interface ReplicaWork {
 
 export interface HibernationOptions {
   /** `raftstore.hibernate-regions`. */
-  readonly isOn: boolean
+  readonly isEnabled: boolean
   /**
    * `raftstore.peer-stale-state-check-interval`, in ticks. A hibernating leader wakes up after this time and sends
    * heartbeats. A hibernating follower wakes up after twice this time, and so detects a lost leader.
@@ -82,6 +82,6 @@ export interface ReplicaOptions {
 }
 
 export const hibernationOptionsCheck = is.object<HibernationOptions>({
-  isOn: is.boolean,
+  isEnabled: is.boolean,
   staleCheckTicks: is.nonNegative,
 })

@@ -9,18 +9,18 @@ import {
   type ReplicaRead,
   type Term,
 } from '@stratakv/core'
-import { Lease, type Message, newMessage, type ReadyNumbersNode } from '@stratakv/raft'
+import { type AsyncReadyNode, Lease, type Message, newMessage } from '@stratakv/raft'
 import type { ApplyProgress, LogPosition } from '../region-state.ts'
-import { decodeReadQuestion, encodeReadAnswer, type RefusedRead } from '../wire/read-question-record.ts'
-import { type SenderFacts, stamped } from './outgoing-message.ts'
+import { decodeReadIndexContext, encodeReadIndexResult, type RejectedRead } from '../wire/read-index-context.ts'
+import { type SenderContext, toPeerMessage } from './outgoing-message.ts'
 import { PendingReads } from './pending-reads.ts'
 import type { Proposer } from './proposer.ts'
 import type { ReplicaDeps, ReplicaOptions } from './replica-options.ts'
 
-type ReadDeps = Pick<ReplicaDeps, 'clock' | 'random' | 'onWork' | 'onReaderWaits' | 'tell' | 'readGuard'>
+type ReadDeps = Pick<ReplicaDeps, 'clock' | 'random' | 'onWork' | 'onReaderWaits' | 'send' | 'readGuard'>
 
 /** The live replica state that reads depend on. */
-export interface ReadFacts extends SenderFacts {
+export interface ReadContext extends SenderContext {
   readonly isLeader: boolean
   /** `undefined` unless the replica is the leader, as last reported to `onRoleChange`. */
   readonly leadingTerm: Term | undefined
@@ -29,9 +29,9 @@ export interface ReadFacts extends SenderFacts {
   readonly members: { byId(id: PeerId): Peer | undefined }
   readonly stopped: RegionError | undefined
   readonly progress: ApplyProgress
-  readonly node: Pick<ReadyNumbersNode, 'status' | 'readIndex' | 'lastIndex' | 'tellCommitOf'>
+  readonly node: Pick<AsyncReadyNode, 'status' | 'readIndex' | 'lastIndex' | 'expediteCommit'>
   /** Wakes up a hibernating region. */
-  stir(): void
+  onActivity(): void
 }
 
 /**
@@ -44,11 +44,11 @@ export interface ReadFacts extends SenderFacts {
  * response can be lost, and the leader can change. The follower then retries, until the read is older than a lease.
  */
 export class ReplicaReads {
-  readonly #replica: ReadFacts
+  readonly #replica: ReadContext
   readonly #proposer: Proposer
   readonly #deps: ReadDeps
   readonly #lease: Lease
-  readonly #repeatTicks: number
+  readonly #retryTicks: number
   readonly #maxFollowerWaitMs: number
   readonly #pending: PendingReads
   #ticks = 0
@@ -56,7 +56,7 @@ export class ReplicaReads {
   #followersReadUntil: Instant = Number.NEGATIVE_INFINITY
 
   constructor(
-    replica: ReadFacts,
+    replica: ReadContext,
     proposer: Proposer,
     deps: ReadDeps,
     { leaseMs, heartbeatTicks }: Pick<ReplicaOptions, 'leaseMs' | 'heartbeatTicks'>,
@@ -66,7 +66,7 @@ export class ReplicaReads {
     this.#deps = deps
     this.#lease = new Lease(leaseMs)
     this.#pending = new PendingReads(deps.random)
-    this.#repeatTicks = heartbeatTicks
+    this.#retryTicks = heartbeatTicks
     // A follower that receives nothing for longer than this starts an election.
     this.#maxFollowerWaitMs = leaseMs
   }
@@ -82,15 +82,15 @@ export class ReplicaReads {
    */
   readable(): Promise<void> | undefined {
     const now = this.#deps.clock.now()
-    if (!this.isLocal(now)) {
+    if (!this.canReadLocally(now)) {
       const { stopped, isLeader, regionId, leader } = this.#replica
-      return isLeader ? this.#ask() : Promise.reject(stopped ?? new NotLeaderError(regionId, leader))
+      return isLeader ? this.#requestReadIndex() : Promise.reject(stopped ?? new NotLeaderError(regionId, leader))
     }
     // Renews the lease before it expires, so that later reads need not wait.
-    if (this.#lease.isEnding(now)) this.#askForLease()
+    if (this.#lease.needsRenewal(now)) this.#requestLeaseRenewal()
     // A follower may have applied more than this store and served it. Later reads must not see an older state.
-    const mayBeSeen = now < this.#followersReadUntil ? this.#replica.node.status.committed : 0
-    return this.#awaitApplied(Math.max(this.#proposer.answeredIndex, mayBeSeen))
+    const exposedIndex = now < this.#followersReadUntil ? this.#replica.node.status.committed : 0
+    return this.#awaitApplied(Math.max(this.#proposer.ackedIndex, exposedIndex))
   }
 
   /**
@@ -98,8 +98,8 @@ export class ReplicaReads {
    * checks. Also rejects with a ReadIndexNotReadyError if the leader does not respond in time, or with an error from
    * the `ReplicaReadGuard`.
    */
-  readableAnywhere(read?: ReplicaRead): Promise<void> | undefined {
-    return this.#replica.isLeader ? this.readable() : this.#ask(read)
+  readableOnReplica(read?: ReplicaRead): Promise<void> | undefined {
+    return this.#replica.isLeader ? this.readable() : this.#requestReadIndex(read)
   }
 
   /**
@@ -109,21 +109,21 @@ export class ReplicaReads {
    * - No merge of this region is committed that is not applied here. After such a merge, the target may serve the
    *   region's keys.
    */
-  isLocal(now: Instant): boolean {
-    return this.hasEverything && this.#lease.isValid(this.#replica.term, now)
+  canReadLocally(now: Instant): boolean {
+    return this.isUpToDateLeader && this.#lease.isValid(this.#replica.term, now)
   }
 
   /**
    * True if this replica believes it is the leader and has applied everything committed under earlier leaders. False
    * once a merge into another region is committed.
    */
-  get hasEverything(): boolean {
-    return this.#replica.isCaughtUp && !this.#isGivenAway
+  get isUpToDateLeader(): boolean {
+    return this.#replica.isCaughtUp && !this.#isMergeCommitted
   }
 
   /** True if an acknowledged write has not reached the engine yet. */
-  get isBehind(): boolean {
-    return this.#proposer.answeredIndex > this.#appliedIndex
+  get hasUnappliedAcks(): boolean {
+    return this.#proposer.ackedIndex > this.#appliedIndex
   }
 
   /**
@@ -131,7 +131,7 @@ export class ReplicaReads {
    * merge and serve the keys from the target. Raft knows of the commit before it returns the entry, which must first be
    * persisted locally.
    */
-  get #isGivenAway(): boolean {
+  get #isMergeCommitted(): boolean {
     const { prepareMergeIndex } = this.#proposer
     return prepareMergeIndex > this.#appliedIndex && this.#replica.node.status.committed >= prepareMergeIndex
   }
@@ -140,22 +140,22 @@ export class ReplicaReads {
     return this.#replica.progress.applied.index
   }
 
-  #ask(checked?: ReplicaRead): Promise<void> {
+  #requestReadIndex(checked?: ReplicaRead): Promise<void> {
     return new Promise((resolve, reject) => {
       const { stopped, regionId } = this.#replica
-      if (stopped === undefined) this.#replica.stir()
+      if (stopped === undefined) this.#replica.onActivity()
       if (stopped !== undefined || !this.#knowsLeader) {
         reject(stopped ?? new NotLeaderError(regionId, undefined))
         return
       }
       const settle = (error?: Error) => (error === undefined ? resolve() : reject(error))
-      this.#pending.add({ askedAt: this.#deps.clock.now(), checked, settle })
+      this.#pending.add({ requestedAt: this.#deps.clock.now(), checked, settle })
       this.#deps.onWork()
     })
   }
 
-  #askForLease(): void {
-    if (!this.#pending.hasQuestion) this.#ask().catch(() => {})
+  #requestLeaseRenewal(): void {
+    if (!this.#pending.hasUnsentReads) this.#requestReadIndex().catch(() => {})
   }
 
   get #knowsLeader(): boolean {
@@ -166,69 +166,69 @@ export class ReplicaReads {
     if (index <= this.#appliedIndex) return undefined
     return new Promise((resolve, reject) => {
       const settle = (error?: Error) => (error === undefined ? resolve() : reject(error))
-      this.#pending.addAnswered(index, { askedAt: this.#deps.clock.now(), settle })
+      this.#pending.addWithIndex(index, { requestedAt: this.#deps.clock.now(), settle })
       this.#deps.onReaderWaits()
     })
   }
 
   /** Issues one ReadIndex request for all reads since the last poll round. A follower forwards it to the leader. */
   collect(): void {
-    if (this.#pending.hasQuestion && this.#knowsLeader) this.#replica.node.readIndex(this.#pending.takeQuestion())
+    if (this.#pending.hasUnsentReads && this.#knowsLeader) this.#replica.node.readIndex(this.#pending.takeRequest())
   }
 
   /**
    * Handles a follower's ReadIndex request on the leader. Returns the message to step into Raft, or `undefined` if
    * there is nothing left to do: a leader with a valid lease responds immediately.
    */
-  askedByFollower(message: Message): Message | undefined {
+  onFollowerReadIndex(message: Message): Message | undefined {
     const entry = message.entries[0]
-    const question = entry && decodeReadQuestion(entry.data)
+    const request = entry && decodeReadIndexContext(entry.data)
     const guard = this.#deps.readGuard()
     // The follower will retry. A store has no guard yet during startup.
-    if (question === undefined || (question.reads.length > 0 && guard === undefined)) return undefined
+    if (request === undefined || (request.reads.length > 0 && guard === undefined)) return undefined
     // The read index is taken after the check, so it covers every write whose lock the check no longer saw.
-    const refused = question.reads.flatMap((read, position): RefusedRead[] => {
-      const refusal = guard?.check(read)
-      return refusal === undefined ? [] : [{ position, refusal }]
+    const rejected = request.reads.flatMap((read, position): RejectedRead[] => {
+      const rejection = guard?.check(read)
+      return rejection === undefined ? [] : [{ position, rejection }]
     })
-    const entries = [{ ...entry!, data: encodeReadAnswer({ id: question.id, refused }) }]
+    const entries = [{ ...entry!, data: encodeReadIndexResult({ id: request.id, rejected }) }]
     const now = this.#deps.clock.now()
     // Twice the follower's timeout, because followers check it only on a tick.
     this.#followersReadUntil = now + 2 * this.#maxFollowerWaitMs
-    const isLocal = this.isLocal(now)
-    if (!isLocal || this.#lease.isEnding(now)) this.#askForLease()
-    if (!isLocal) return { ...message, entries }
+    const canReadLocally = this.canReadLocally(now)
+    if (!canReadLocally || this.#lease.needsRenewal(now)) this.#requestLeaseRenewal()
+    if (!canReadLocally) return { ...message, entries }
     const { node, meta, term, members } = this.#replica
     const to = members.byId(message.from)
     const index = node.status.committed
     if (to !== undefined) {
-      node.tellCommitOf(index)
-      const answer = newMessage('read-index-response', to.id, meta.id, term, { index, entries })
-      this.#deps.tell(stamped(answer, this.#replica, to))
+      node.expediteCommit(index)
+      const response = newMessage('read-index-response', to.id, meta.id, term, { index, entries })
+      this.#deps.send(toPeerMessage(response, this.#replica, to))
     }
     return undefined
   }
 
   /** On a follower, retries requests without a response and fails reads that have timed out. */
-  ticked(): void {
+  onTick(): void {
     const { leadingTerm, regionId } = this.#replica
     // Reads of a leader that was deposed in this poll round are left to `onRoleChange`.
     if (leadingTerm !== undefined || this.#pending.isEmpty) return
     this.#pending.failOlder(this.#deps.clock.now() - this.#maxFollowerWaitMs, () => {
       return new ReadIndexNotReadyError(regionId, "timed out waiting for the leader's read index or log entries")
     })
-    if (++this.#ticks % this.#repeatTicks !== 0) return
-    this.#pending.repeatOverdue()
-    if (this.#pending.hasQuestion) this.#deps.onWork()
+    if (++this.#ticks % this.#retryTicks !== 0) return
+    this.#pending.retryOverdue()
+    if (this.#pending.hasUnsentReads) this.#deps.onWork()
   }
 
   /**
    * Must be called when the leader or the role changes. All reads are resent to the new leader, so that it knows of
    * them: see `readable`.
    */
-  leaderChanged(): void {
+  onLeaderChange(): void {
     if (this.#pending.isEmpty) return
-    this.#pending.repeatAll()
+    this.#pending.retryAll()
     this.#deps.onWork()
   }
 
@@ -236,9 +236,9 @@ export class ReplicaReads {
    * Handles a read state from Raft: leadership was confirmed after the request, and the reads need the entries up to
    * `index`.
    */
-  answered(context: Uint8Array, index: LogIndex): void {
-    const askedAt = this.#pending.answer(context, index, (refusal) => this.#errorOf(refusal))
-    if (askedAt !== undefined && this.#replica.isLeader) this.#renew(askedAt)
+  onReadIndex(context: Uint8Array, index: LogIndex): void {
+    const requestedAt = this.#pending.onResponse(context, index, (rejection) => this.#errorOf(rejection))
+    if (requestedAt !== undefined && this.#replica.isLeader) this.#renew(requestedAt)
     this.applied(this.#appliedIndex)
     if (this.#pending.waitsForApply) this.#deps.onReaderWaits()
   }
@@ -259,11 +259,11 @@ export class ReplicaReads {
   }
 
   /** Must be called when a leader transfer sends `timeout-now`. */
-  forfeit(term: Term): void {
+  forfeitLease(term: Term): void {
     this.#lease.forfeit(term)
   }
 
-  roleChanged(wasLeader: boolean): void {
+  onRoleChange(wasLeader: boolean): void {
     this.#lease.expire()
     const { regionId, leader } = this.#replica
     // A follower that campaigns has lost its leader, and may be partitioned from all other peers.
@@ -276,16 +276,16 @@ export class ReplicaReads {
     this.#pending.failAll(error)
   }
 
-  #errorOf(refusal: Uint8Array): Error {
+  #errorOf(rejection: Uint8Array): Error {
     const guard = this.#deps.readGuard()
-    return guard?.errorOf(refusal) ?? new ReadIndexNotReadyError(this.#replica.regionId, 'the store is starting')
+    return guard?.toError(rejection) ?? new ReadIndexNotReadyError(this.#replica.regionId, 'the store is starting')
   }
 
   #renew(sentAt: Instant): void {
     // Another store may apply a split or merge first, and serve some of these keys from another region. After a split,
     // that region can elect a leader there only once the current lease has expired. So the lease must not be extended
     // before the change is applied locally.
-    if (this.#proposer.reshapeIndex > this.#appliedIndex) return
+    if (this.#proposer.rangeChangeIndex > this.#appliedIndex) return
     this.#lease.renew(this.#replica.term, sentAt)
   }
 }

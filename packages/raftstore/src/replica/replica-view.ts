@@ -14,16 +14,16 @@ export interface ReplicaView {
   /**
    * - `no`: another replica leads, or this one has not applied everything that was committed under earlier leaders, or
    *   the region is being merged into another.
-   * - `unsure`: this replica was elected, but another one may have been elected since.
-   * - `sure`: no other replica can currently be the leader.
+   * - `unconfirmed`: this replica was elected, but another one may have been elected since.
+   * - `confirmed`: no other replica can currently be the leader.
    */
-  readonly leads: 'no' | 'unsure' | 'sure'
+  readonly leads: 'no' | 'unconfirmed' | 'confirmed'
 }
 
 export function replicaView(replica: Replica, now: Instant): ReplicaView {
   const { region, term, meta: peer, leader, progress, reads, merging, stopped } = replica
-  const isLeader = reads.hasEverything && merging === undefined && stopped === undefined
-  const isSure = isLeader && (isSoleVoter(region, peer) || reads.isLocal(now))
-  const leads = isSure ? 'sure' : isLeader ? 'unsure' : 'no'
+  const isLeader = reads.isUpToDateLeader && merging === undefined && stopped === undefined
+  const isConfirmed = isLeader && (isSoleVoter(region, peer) || reads.canReadLocally(now))
+  const leads = isConfirmed ? 'confirmed' : isLeader ? 'unconfirmed' : 'no'
   return { region, term, peer, leader, appliedIndex: progress.applied.index, leads }
 }

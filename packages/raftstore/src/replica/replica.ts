@@ -16,13 +16,13 @@ import {
   type WriteStage,
 } from '@stratakv/core'
 import {
+  type AsyncReadyNode,
   type HardState,
   type Message,
   RaftPeerNotFoundError,
   RaftProposalDroppedError,
   type RaftRole,
-  type ReadyNumbersNode,
-  VoteEmbargo,
+  RestartVoteGuard,
 } from '@stratakv/raft'
 import type { AppliedEntry, ApplyTarget } from '../apply/apply-entry.ts'
 import { confStateOfRegion, PeerChangeError } from '../apply/change-peers.ts'
@@ -31,18 +31,18 @@ import type { PeerMessage } from '../peer-message.ts'
 import type { ApplyProgress, LogPosition, MergeState, RegionState } from '../region-state.ts'
 import { isSoleVoter } from '../region-voters.ts'
 import { checkCommand, isForwardable } from './command-checks.ts'
-import { HandOver } from './hand-over.ts'
+import { Handover } from './handover.ts'
 import type { LoadedReplica } from './load-replica.ts'
-import { LogCollector, type LogGcOptions } from './log-gc.ts'
+import { type LogGcOptions, RaftLogGc } from './log-gc.ts'
 import { newNode } from './new-node.ts'
 import { Proposer } from './proposer.ts'
+import { ReadyCollector } from './ready-collector.ts'
+import { ReplicaHibernation } from './replica-hibernation.ts'
 import { ReplicaLog } from './replica-log.ts'
 import { ReplicaMembers } from './replica-members.ts'
-import type { ReplicaDeps, ReplicaOptions, ReplicaWork } from './replica-options.ts'
+import type { ReplicaDeps, ReplicaOptions, ReplicaReady } from './replica-options.ts'
 import { ReplicaReads } from './replica-reads.ts'
-import { ReplicaSleep } from './replica-sleep.ts'
 import { Waiters } from './waiters.ts'
-import { WorkCollector } from './work-collector.ts'
 
 /**
  * A store's state for one region, apart from the data (TiKV's `Peer`): the Raft node with the tail of its log, pending
@@ -51,28 +51,28 @@ import { WorkCollector } from './work-collector.ts'
 export class Replica {
   readonly #meta: Peer
   readonly log: ReplicaLog
-  readonly node: ReadyNumbersNode
+  readonly node: AsyncReadyNode
   /** The region's state after the last entry that is applied. This is what readers see. */
   #state: RegionState
   /** For the apply loop, which keeps the region's state after the last entry that is staged. */
   readonly applying: ApplyTarget
-  readonly #work: WorkCollector
+  readonly #readies: ReadyCollector
   readonly #deps: ReplicaDeps
   readonly #proposer: Proposer
-  readonly #handOver: HandOver
+  readonly #handover: Handover
   readonly members: ReplicaMembers
   readonly reads: ReplicaReads
-  readonly sleep: ReplicaSleep
+  readonly hibernation: ReplicaHibernation
   #leadingTerm: Term | undefined
   /** When this replica last became leader. */
-  #leadsSince: Instant = 0
+  #leaderSince: Instant = 0
   /** Size of the writes that were applied since the replica was opened. */
   bytesWritten = 0
   keysWritten = 0
   /** Size of what was read here since the replica was opened. */
   bytesRead = 0
   keysRead = 0
-  readonly #whenLeading = new Waiters()
+  readonly #leadershipWaiters = new Waiters()
   #stopped: RegionError | undefined
   #role: RaftRole = 'follower'
   /**
@@ -85,8 +85,8 @@ export class Replica {
    * snapshot.
    */
   restoredEpoch: RegionEpoch | undefined
-  readonly #logCollector = new LogCollector(this)
-  readonly #voteEmbargo: VoteEmbargo
+  readonly #logGc = new RaftLogGc(this)
+  readonly #voteGuard: RestartVoteGuard
   #needsSnapshot: boolean
   /** A `timeout-now` that Raft ignored because of an unapplied conf change. The leader rejects writes until the transfer ends. */
   #deferredTransfer: { readonly message: Message; readonly index: LogIndex } | undefined
@@ -105,20 +105,20 @@ export class Replica {
     this.applying = {
       state: this.#state,
       isMerged: false,
-      onDecided: (entries) => this.#proposer.decided(entries),
+      onStaged: (entries) => this.#proposer.onStaged(entries),
       commandAt: (position) => this.#proposer.commandAt(position),
       onApplied: deps.onApplied,
     }
     this.#deps = deps
     this.members = new ReplicaMembers(this, deps)
-    this.sleep = new ReplicaSleep(this, deps, options)
+    this.hibernation = new ReplicaHibernation(this, deps, options)
     const confState = confStateOfRegion(region)
-    this.#voteEmbargo = new VoteEmbargo(isRestored && !isSoleVoter(region, meta) ? options.electionTicks : 0)
+    this.#voteGuard = new RestartVoteGuard(isRestored && !isSoleVoter(region, meta) ? options.electionTicks : 0)
     this.log = new ReplicaLog(
       { hardState, confState, truncated: progress.truncated, entries },
       {
         read: deps.readEntries,
-        snapshot: () => deps.wantSnapshot(this.log.firstIndex() - 1),
+        snapshot: () => deps.requestSnapshot(this.log.firstIndex() - 1),
         onFetched: () => this.#afterFetch(),
         onReadFailed: (error) => {
           // The log of a replica that was removed may be gone.
@@ -128,17 +128,17 @@ export class Replica {
     )
     this.node = newNode(meta.id, { applied: progress.applied.index, needsSnapshot }, this.log, deps, options)
     const { clock, confChanges, proposeWaits: waits } = deps
-    const refusalOf = (command: RegionCommand) => this.#refusalOf(command)
+    const rejectionOf = (command: RegionCommand) => this.#rejectionOf(command)
     this.#proposer = new Proposer(
-      { node: this.node, clock, confChanges, regionId: region.id, waits, refusalOf },
+      { node: this.node, clock, confChanges, regionId: region.id, waits, rejectionOf },
       options,
     )
     this.reads = new ReplicaReads(this, this.#proposer, deps, options)
-    this.#work = new WorkCollector(this, progress.applied.index, {
+    this.#readies = new ReadyCollector(this, progress.applied.index, {
       reads: this.reads,
       onRole: (role) => this.#changeRole(role),
     })
-    this.#handOver = new HandOver(this, deps)
+    this.#handover = new Handover(this, deps)
   }
 
   get regionId(): RegionId {
@@ -164,17 +164,17 @@ export class Replica {
    * corrupt one.
    */
   get hasData(): boolean {
-    return this.isInitialized && !this.#work.isRestoring && !this.#needsSnapshot
+    return this.isInitialized && !this.#readies.isRestoring && !this.#needsSnapshot
   }
 
   /** True while a Raft snapshot is being applied. */
   get isRestoring(): boolean {
-    return this.#work.isRestoring
+    return this.#readies.isRestoring
   }
 
-  /** See {@link WorkCollector.sentSnapshotIndex}. */
+  /** See {@link ReadyCollector.sentSnapshotIndex}. */
   get sentSnapshotIndex(): LogIndex {
-    return this.#work.sentSnapshotIndex
+    return this.#readies.sentSnapshotIndex
   }
 
   /** The prepared merge of this region, until it is committed or rolled back. */
@@ -194,7 +194,7 @@ export class Replica {
 
   /** True if every Ready returned by `collect` is persisted and its entries are applied. */
   get isIdle(): boolean {
-    return this.#work.isDurable && this.#work.applyingIndex === this.progress.applied.index
+    return this.#readies.isDurable && this.#readies.applyingIndex === this.progress.applied.index
   }
 
   get isLeader(): boolean {
@@ -215,41 +215,41 @@ export class Replica {
   }
 
   /** True while the replica ignores ticks because the region is idle. */
-  get isAsleep(): boolean {
-    return this.sleep.isAsleep
+  get isHibernating(): boolean {
+    return this.hibernation.isHibernating
   }
 
   tick(): void {
-    if (!this.sleep.takesTick()) return
-    this.#voteEmbargo.tick()
+    if (!this.hibernation.shouldTick()) return
+    this.#voteGuard.tick()
     this.node.tick()
-    this.#handOver.ticked()
-    this.reads.ticked()
+    this.#handover.onTick()
+    this.reads.onTick()
     if (this.node.hasReady) this.#deps.onWork()
-    this.sleep.ticked()
+    this.hibernation.onTick()
   }
 
   /** Wakes up the replica. Must be called for each request to it. */
-  stir(): void {
-    this.sleep.stir()
+  onActivity(): void {
+    this.hibernation.onActivity()
   }
 
   /** True if the replica must not hibernate: a request is waiting for it, or it is doing something that needs ticks. */
   get hasWork(): boolean {
     if (this.#stopped !== undefined || !this.isIdle || !this.hasData || !this.reads.isEmpty) return true
     if (this.merging !== undefined || this.knownMergedInto !== undefined) return true
-    return this.isLeader && (this.#proposer.count > 0 || !this.isCaughtUp || this.#handOver.isOpen)
+    return this.isLeader && (this.#proposer.count > 0 || !this.isCaughtUp || this.#handover.isActive)
   }
 
   /** Steps a message from another peer into Raft. */
   step({ from, message }: PeerMessage): void {
-    if (!this.#voteEmbargo.lets(message)) return
+    if (!this.#voteGuard.allows(message)) return
     if (message.type === 'propose' && !isForwardable(message.entries)) return
-    this.members.heard(from)
+    this.members.recordMessage(from)
     // A late heartbeat response must not wake up a hibernating region.
-    if (message.type !== 'heartbeat-response') this.sleep.stir(from.id)
-    const isQuestion = message.type === 'read-index' && this.isLeader
-    const forRaft = isQuestion ? this.reads.askedByFollower(message) : message
+    if (message.type !== 'heartbeat-response') this.hibernation.onActivity(from.id)
+    const isReadIndex = message.type === 'read-index' && this.isLeader
+    const forRaft = isReadIndex ? this.reads.onFollowerReadIndex(message) : message
     if (forRaft === undefined) return
     try {
       this.node.step(forRaft)
@@ -264,12 +264,12 @@ export class Replica {
       const index = this.node.status.committed
       if (index > this.progress.applied.index) this.#deferredTransfer = { message, index }
     }
-    if (this.isLeader) this.members.answered(from.id)
+    if (this.isLeader) this.members.onResponse(from.id)
     this.#deps.onWork()
   }
 
   campaign(): void {
-    this.sleep.stir()
+    this.hibernation.onActivity()
     this.node.campaign()
     this.#deps.onWork()
   }
@@ -284,20 +284,20 @@ export class Replica {
    */
   propose(command: RegionCommand, onStage?: (stage: WriteStage) => void): Promise<void> {
     return new Promise((resolve, reject) => {
-      const refusal = this.#refusalOf(command)
-      if (refusal !== undefined) {
-        reject(refusal)
+      const rejection = this.#rejectionOf(command)
+      if (rejection !== undefined) {
+        reject(rejection)
         return
       }
       checkCommand(this.region, command, this.#deps.limits)
-      this.sleep.stir()
+      this.hibernation.onActivity()
       const settle = (error?: Error) => (error === undefined ? resolve() : reject(error))
       this.#proposer.add({ command, onStage, settle })
       this.#deps.onWork()
     })
   }
 
-  #refusalOf({ body }: RegionCommand): Error | undefined {
+  #rejectionOf({ body }: RegionCommand): Error | undefined {
     if (this.#stopped !== undefined) return this.#stopped
     // Raft would forward the command to the leader, and this replica would never learn its outcome.
     if (!this.isLeader) return new NotLeaderError(this.regionId, this.leader)
@@ -314,9 +314,9 @@ export class Replica {
    * Proposes a command without waiting for its outcome. A follower forwards it to the leader. Without a leader it is
    * dropped.
    */
-  suggest(command: RegionCommand): void {
-    this.sleep.stir()
-    this.#proposer.suggest(command)
+  proposeOrForward(command: RegionCommand): void {
+    this.hibernation.onActivity()
+    this.#proposer.proposeOrForward(command)
     this.#deps.onWork()
   }
 
@@ -326,7 +326,7 @@ export class Replica {
    */
   awaitLeading(): Promise<void> {
     if (this.isCaughtUp) return Promise.resolve()
-    return this.#stopped === undefined ? this.#whenLeading.wait() : Promise.reject(this.#stopped)
+    return this.#stopped === undefined ? this.#leadershipWaiters.wait() : Promise.reject(this.#stopped)
   }
 
   /** True if this replica is the leader and has applied everything committed before its term. */
@@ -336,7 +336,7 @@ export class Replica {
 
   /** Leader only: the peers that have sent nothing for `downMs`. */
   downPeers(downMs: number): DownPeer[] {
-    return this.members.down(downMs, Math.max(this.#leadsSince, this.sleep.wokenAt))
+    return this.members.down(downMs, Math.max(this.#leaderSince, this.hibernation.wokenAt))
   }
 
   /** Leader only: the peers that need a snapshot, because the log no longer has their next entry. */
@@ -350,8 +350,8 @@ export class Replica {
    * @throws NotLeaderError, and errors from an observer
    */
   transferLeader(to: PeerId): Promise<void> {
-    return this.handOver(() => {
-      this.sleep.stir()
+    return this.handover(() => {
+      this.hibernation.onActivity()
       this.node.transferLeader(to)
       this.#deps.onWork()
     })
@@ -361,20 +361,20 @@ export class Replica {
    * Calls `action`, which starts a leader transfer or a merge, once the store's observers are ready: see
    * {@link Handover}.
    */
-  handOver(giveAway: () => void | Promise<void>): Promise<void> {
-    this.sleep.stir()
-    return this.#handOver.run(giveAway)
+  handover(action: () => void | Promise<void>): Promise<void> {
+    this.hibernation.onActivity()
+    return this.#handover.run(action)
   }
 
   /** True while a `handover` call is in progress. */
   get isHandingOver(): boolean {
-    return this.#handOver.isRunning
+    return this.#handover.isRunning
   }
 
   /** Evicts entries that are no longer needed from the cache. A leader also proposes to compact the log. */
-  collectLog(options: LogGcOptions): void {
-    this.#logCollector.evict()
-    const index = this.isLeader ? this.#logCollector.round(options) : undefined
+  gcLog(options: LogGcOptions): void {
+    this.#logGc.evict()
+    const index = this.isLeader ? this.#logGc.nextCompactIndex(options) : undefined
     if (index === undefined) return
     const body = { type: 'compact-log', index, term: this.log.term(index) } as const
     this.propose({ epoch: this.region.epoch, body }).catch(() => {})
@@ -384,10 +384,10 @@ export class Replica {
    * Reports that messages to a store are being lost. A leader throttles replication to its peer there. A follower whose
    * leader is there wakes up.
    */
-  unreachable(storeId: StoreId): void {
-    const lost = this.members.lost(storeId)
+  reportUnreachable(storeId: StoreId): void {
+    const lost = this.members.onStoreUnreachable(storeId)
     if (!this.isLeader) {
-      if (this.leader?.storeId === storeId) this.sleep.rouse()
+      if (this.leader?.storeId === storeId) this.hibernation.wakeUp()
       return
     }
     for (const { id } of lost) {
@@ -400,12 +400,12 @@ export class Replica {
   }
 
   /** Returns the replica's next Ready, or `undefined` if there is none. */
-  collect(): ReplicaWork | undefined {
+  collect(): ReplicaReady | undefined {
     // A late callback must not make a destroyed replica write to its log again.
     if (this.#stopped !== undefined) return undefined
     this.proposeWaiting()
     this.reads.collect()
-    return this.#work.collect(() => this.isIdle)
+    return this.#readies.collect(() => this.isIdle)
   }
 
   get hardState(): HardState {
@@ -417,19 +417,19 @@ export class Replica {
    * Must be called before the Ready with this number is written. Calls `onPersisted` when it and all earlier ones are
    * durable.
    */
-  track(number: number, sent: () => void): void {
-    this.#work.track(number, sent)
+  track(number: number, onPersisted: () => void): void {
+    this.#readies.track(number, onPersisted)
   }
 
   /** Must be called when the Ready with this number is durable. */
   durable(number: number): void {
-    this.#work.durable(number)
+    this.#readies.durable(number)
     if (this.node.hasReady) this.#deps.onWork()
   }
 
   /** Must be called when sending a snapshot to a peer has succeeded or failed. */
-  snapshotSent(to: PeerId, isTaken: boolean): void {
-    this.node.reportSnapshot(to, isTaken)
+  reportSnapshot(to: PeerId, isAccepted: boolean): void {
+    this.node.reportSnapshot(to, isAccepted)
     this.#deps.onWork()
   }
 
@@ -439,7 +439,7 @@ export class Replica {
     this.restoredEpoch = region.epoch
     this.#needsSnapshot = false
     this.applying.state = this.#state
-    this.#work.restored(position.index)
+    this.#readies.restored(position.index)
     this.#proposer.restored(position)
     this.reads.applied(position.index)
   }
@@ -455,9 +455,9 @@ export class Replica {
       this.keysWritten += entry.keysWritten
       const proposal = this.#proposer.takeApplied(progress.applied)
       if (proposal === undefined) continue
-      const refusal = entry.refusal ?? (entry.isEmpty ? this.#overruled() : undefined)
-      if (refusal === undefined) proposal.onStage?.('applied')
-      proposal.settle(refusal)
+      const rejection = entry.rejection ?? (entry.isEmpty ? this.#confChangeDroppedError() : undefined)
+      if (rejection === undefined) proposal.onStage?.('applied')
+      proposal.settle(rejection)
     }
     const { index } = this.#state.progress.applied
     this.node.appliedTo(index)
@@ -466,13 +466,13 @@ export class Replica {
       this.#deferredTransfer = undefined
     }
     this.reads.applied(index)
-    this.#logCollector.applied()
-    if (this.isCaughtUp) this.#whenLeading.resolve()
+    this.#logGc.applied()
+    if (this.isCaughtUp) this.#leadershipWaiters.resolve()
     this.#deps.onWork()
   }
 
   /** Raft replaces a conf change that it rejects with an empty entry. */
-  #overruled(): Error {
+  #confChangeDroppedError(): Error {
     return new PeerChangeError(this.region, 'another conf change is in progress')
   }
 
@@ -480,26 +480,26 @@ export class Replica {
    * Stops the replica. Waiting reads and commands, and all later requests, fail with `rejection`. Commands that Raft
    * has accepted may still take effect, so they fail with a WriteOutcomeUnknownError with this reason.
    */
-  stop(refusal: RegionError, reason: UnknownOutcomeReason): void {
-    this.#stopped = refusal
-    this.#whenLeading.reject(refusal)
-    this.reads.failAll(refusal)
-    this.#proposer.stop(refusal, reason)
+  stop(rejection: RegionError, reason: UnknownOutcomeReason): void {
+    this.#stopped = rejection
+    this.#leadershipWaiters.reject(rejection)
+    this.reads.failAll(rejection)
+    this.#proposer.stop(rejection, reason)
     // Observers are notified when a leader is destroyed, but not when the whole store closes or fails.
     if (reason === 'replica-gone') this.#changeRole('follower')
   }
 
   #changeRole(role: RaftRole): void {
-    const was = this.#role
+    const previous = this.#role
     this.#role = role
-    this.reads.leaderChanged()
-    if (role === was) return
+    this.reads.onLeaderChange()
+    if (role === previous) return
     this.#leadingTerm = role === 'leader' ? this.term : undefined
-    if (role === 'leader') this.#leadsSince = this.#deps.clock.now()
-    if (role === 'leader' || was === 'leader') this.#deps.onRoleChange(role === 'leader')
-    this.#handOver.roleChanged()
-    this.#proposer.roleChanged()
-    this.reads.roleChanged(was === 'leader')
+    if (role === 'leader') this.#leaderSince = this.#deps.clock.now()
+    if (role === 'leader' || previous === 'leader') this.#deps.onRoleChange(role === 'leader')
+    this.#handover.onRoleChange()
+    this.#proposer.onRoleChange()
+    this.reads.onRoleChange(previous === 'leader')
   }
 
   #afterFetch(): void {

@@ -19,7 +19,7 @@ export interface ApplySnapshotDeps {
   readonly engine: KvEngine
   readonly logEngine: RaftLogEngine
   readonly spool: SnapshotSpool
-  readonly onSnapshotDamaged?: (regionId: RegionId, error: Error) => void
+  readonly onSnapshotCorrupted?: (regionId: RegionId, error: Error) => void
 }
 
 /** A Raft snapshot that a replica has accepted. */
@@ -121,7 +121,7 @@ export async function finishSnapshot(
     isApplied = true
   } catch (error) {
     if (!(error instanceof SnapshotCorruptionError)) throw error
-    deps.onSnapshotDamaged?.(region.id, error)
+    deps.onSnapshotCorrupted?.(region.id, error)
     await deleteData(engine, region)
   }
   // Syncing this write also makes all earlier ones durable.

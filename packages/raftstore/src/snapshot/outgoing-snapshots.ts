@@ -19,7 +19,7 @@ interface OutgoingSnapshot {
   readonly region: Region
   readonly engine: EngineSnapshot
   readonly timer: Timer
-  userCount: number
+  refCount: number
   isCurrent: boolean
 }
 
@@ -32,13 +32,13 @@ export interface OutgoingSnapshotsDeps {
 /**
  * How long a snapshot is kept for other followers. Until then the engine cannot free old data that the snapshot pins.
  */
-const keptMs = 30_000
+const retentionMs = 30_000
 
 /** The Raft snapshots that this store sends. Each is a snapshot of the engine, which is held for as long as it is being read. */
 export class OutgoingSnapshots {
   readonly #deps: OutgoingSnapshotsDeps
   readonly #current = new Map<RegionId, OutgoingSnapshot>()
-  readonly #making = new Set<RegionId>()
+  readonly #generating = new Set<RegionId>()
   #isClosed = false
 
   constructor(deps: OutgoingSnapshotsDeps) {
@@ -49,26 +49,27 @@ export class OutgoingSnapshots {
    * Returns a snapshot with the region's current epoch at index `atLeast` or later; `undefined` while it is being
    * generated, and Raft retries.
    */
-  want({ id: regionId, epoch }: Region, atLeast: LogIndex): Snapshot | undefined {
+  request({ id: regionId, epoch }: Region, atLeast: LogIndex): Snapshot | undefined {
     const current = this.#current.get(regionId)
     // A new peer cannot use a snapshot from before it was added.
-    const isOfNow = current?.region.epoch.confVer === epoch.confVer && current.region.epoch.version === epoch.version
-    if (current !== undefined && isOfNow && current.snapshot.index >= atLeast) return current.snapshot
+    const hasCurrentEpoch =
+      current?.region.epoch.confVer === epoch.confVer && current.region.epoch.version === epoch.version
+    if (current !== undefined && hasCurrentEpoch && current.snapshot.index >= atLeast) return current.snapshot
     if (current !== undefined) this.#retire(regionId, current)
-    if (this.#isClosed || this.#making.has(regionId)) return undefined
+    if (this.#isClosed || this.#generating.has(regionId)) return undefined
     const engine = this.#deps.engine.snapshot()
     const state = engine.get('raft', regionStateKey(regionId))
     const apply = engine.get('raft', applyStateKey(regionId))
-    if (!isPromise(state) && !isPromise(apply)) return this.#made(regionId, engine, state, apply)
-    this.#making.add(regionId)
+    if (!isPromise(state) && !isPromise(apply)) return this.#register(regionId, engine, state, apply)
+    this.#generating.add(regionId)
     Promise.all([state, apply])
       .then(([stateRecord, applyRecord]) => {
-        this.#making.delete(regionId)
+        this.#generating.delete(regionId)
         if (this.#isClosed) engine.release()
-        else this.#made(regionId, engine, stateRecord, applyRecord)
+        else this.#register(regionId, engine, stateRecord, applyRecord)
       })
       .catch((error: Error) => {
-        this.#making.delete(regionId)
+        this.#generating.delete(regionId)
         engine.release()
         this.#deps.onFailed(error)
       })
@@ -79,21 +80,21 @@ export class OutgoingSnapshots {
    * Acquires the data of a snapshot returned by `request`; `undefined` if it has been dropped since. The caller must
    * release it.
    */
-  take(
+  acquire(
     { index }: Snapshot,
     regionId: RegionId,
   ): { region: Region; engine: EngineSnapshot; release(): void } | undefined {
-    const taken = this.#current.get(regionId)
-    if (taken === undefined || taken.snapshot.index !== index) return undefined
-    taken.userCount++
+    const acquired = this.#current.get(regionId)
+    if (acquired === undefined || acquired.snapshot.index !== index) return undefined
+    acquired.refCount++
     let isReleased = false
     const release = () => {
       if (isReleased) return
       isReleased = true
-      taken.userCount--
-      this.#releaseIfUnused(taken)
+      acquired.refCount--
+      this.#releaseIfUnused(acquired)
     }
-    return { region: taken.region, engine: taken.engine, release }
+    return { region: acquired.region, engine: acquired.engine, release }
   }
 
   /** Must be called when the region's replica is removed from the store. */
@@ -107,7 +108,7 @@ export class OutgoingSnapshots {
     for (const [regionId, current] of this.#current) this.#retire(regionId, current)
   }
 
-  #made(
+  #register(
     regionId: RegionId,
     engine: EngineSnapshot,
     stateRecord: Uint8Array | undefined,
@@ -122,8 +123,8 @@ export class OutgoingSnapshots {
     const { region } = state
     const { index, term } = apply.applied
     const snapshot = { index, term, confState: confStateOfRegion(region), data: encodeSnapshotData(region) }
-    const timer = this.#deps.clock.after(keptMs, () => this.#retire(regionId, outgoing))
-    const outgoing: OutgoingSnapshot = { snapshot, region, engine, timer, userCount: 0, isCurrent: true }
+    const timer = this.#deps.clock.after(retentionMs, () => this.#retire(regionId, outgoing))
+    const outgoing: OutgoingSnapshot = { snapshot, region, engine, timer, refCount: 0, isCurrent: true }
     this.#current.set(regionId, outgoing)
     return snapshot
   }
@@ -135,7 +136,7 @@ export class OutgoingSnapshots {
     this.#releaseIfUnused(outgoing)
   }
 
-  #releaseIfUnused({ isCurrent, userCount, engine }: OutgoingSnapshot): void {
-    if (!isCurrent && userCount === 0) engine.release()
+  #releaseIfUnused({ isCurrent, refCount, engine }: OutgoingSnapshot): void {
+    if (!isCurrent && refCount === 0) engine.release()
   }
 }

@@ -46,7 +46,7 @@ export function encodeChunk(chunk: SnapshotChunk, checksum: Checksum): Uint8Arra
     view.setUint32(1, chunk.pairCount % 2 ** 32, true)
     view.setUint16(5, Math.floor(chunk.pairCount / 2 ** 32), true)
     view.setUint32(7, chunk.chunkCount, true)
-    return sealed(bytes, view, checksum)
+    return withChecksum(bytes, view, checksum)
   }
   const size = chunk.pairs.reduce((sum, pair) => sum + pairBytes(pair), 2 + crcBytes)
   const bytes = new Uint8Array(size)
@@ -61,10 +61,10 @@ export function encodeChunk(chunk: SnapshotChunk, checksum: Checksum): Uint8Arra
       at += 4 + part.length
     }
   }
-  return sealed(bytes, view, checksum)
+  return withChecksum(bytes, view, checksum)
 }
 
-function sealed(bytes: Uint8Array, view: DataView, checksum: Checksum): Uint8Array {
+function withChecksum(bytes: Uint8Array, view: DataView, checksum: Checksum): Uint8Array {
   const at = bytes.length - crcBytes
   view.setUint32(at, checksum.crc32c(bytes.subarray(0, at)), true)
   return bytes
@@ -103,7 +103,7 @@ export function decodeChunk(bytes: Uint8Array, checksum: Checksum): SnapshotChun
  * the region.
  */
 export class SnapshotChecker {
-  readonly #holds: (key: Uint8Array) => boolean
+  readonly #contains: (key: Uint8Array) => boolean
   readonly #compare: (left: Uint8Array, right: Uint8Array) => number
   #family = 0
   #lastKey: Uint8Array | undefined
@@ -111,8 +111,8 @@ export class SnapshotChecker {
   #chunkCount = 0
   #isComplete = false
 
-  constructor(holds: (key: Uint8Array) => boolean, compare: (left: Uint8Array, right: Uint8Array) => number) {
-    this.#holds = holds
+  constructor(contains: (key: Uint8Array) => boolean, compare: (left: Uint8Array, right: Uint8Array) => number) {
+    this.#contains = contains
     this.#compare = compare
   }
 
@@ -141,7 +141,7 @@ export class SnapshotChecker {
       if (this.#lastKey !== undefined && this.#compare(this.#lastKey, key) >= 0) {
         throw new SnapshotCorruptionError('keys are out of order')
       }
-      if (!this.#holds(key)) throw new SnapshotCorruptionError('a key is outside the region')
+      if (!this.#contains(key)) throw new SnapshotCorruptionError('a key is outside the region')
       this.#lastKey = key
       this.#pairCount++
     }

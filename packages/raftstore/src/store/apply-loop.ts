@@ -24,11 +24,11 @@ interface NumberedTask extends ApplyTask {
 }
 
 /** A task whose entries have been executed and staged for the engine. */
-interface DecidedTask {
+interface StagedTask {
   readonly target: ApplyTarget
   readonly number: number
   /** At least one entry. */
-  readonly decided: readonly AppliedEntry[]
+  readonly staged: readonly AppliedEntry[]
 }
 
 /** True if a batch must end with this entry, because its hash must not include any later entry. */
@@ -43,7 +43,7 @@ function deletedKeyCount(step: EngineStep): number {
 }
 
 /** Effects whose batch need not be synced. After a crash the entry is applied again, or its effect does not matter. */
-const unsynced: ReadonlySet<ApplyEffect['type']> = new Set(['compact-log', 'compute-hash', 'verify-hash'])
+const unsyncedEffects: ReadonlySet<ApplyEffect['type']> = new Set(['compact-log', 'compute-hash', 'verify-hash'])
 
 /** A replica that may be the source of a merge. */
 export interface MergeCandidate {
@@ -63,7 +63,7 @@ export interface ApplyLoopDeps {
    * True if writes may be acknowledged as soon as they are staged. Otherwise they are acknowledged once they are in the
    * engine.
    */
-  readonly answersEarly: () => boolean
+  readonly shouldAckEarly: () => boolean
 }
 
 export interface ApplyLoopOptions {
@@ -87,19 +87,19 @@ export class ApplyLoop {
   readonly #engine: KvEngine
   readonly #context: ApplyContext
   readonly #targetOf: (regionId: RegionId) => MergeCandidate | undefined
-  readonly #answersEarly: () => boolean
+  readonly #shouldAckEarly: () => boolean
   readonly #onDeleted: ApplyLoopDeps['onDeleted']
   readonly #maxBatchBytes: number
   readonly #onFailed: (error: Error) => void
   #queue: NumberedTask[] = []
-  #decided: DecidedTask[] = []
+  #staged: StagedTask[] = []
   /** Tasks that the engine is writing. */
-  #written: readonly DecidedTask[] = []
+  #written: readonly StagedTask[] = []
   #addedCount = 0
-  #decidedBytes = 0
+  #stagedBytes = 0
   #isFailed = false
   /** These three count tasks since the loop was created. */
-  #decidedCount = 0
+  #stagedCount = 0
   #startedCount = 0
   #appliedCount = 0
   /** True if a caller is waiting for a staged entry to reach the engine. */
@@ -108,9 +108,9 @@ export class ApplyLoop {
   #batch: Promise<void> = Promise.resolve()
 
   constructor(deps: ApplyLoopDeps, { maxBatchBytes }: ApplyLoopOptions) {
-    const { engine, confChanges, onFailed, onDeleted, targetOf, answersEarly } = deps
+    const { engine, confChanges, onFailed, onDeleted, targetOf, shouldAckEarly } = deps
     this.#engine = engine
-    this.#answersEarly = answersEarly
+    this.#shouldAckEarly = shouldAckEarly
     this.#onDeleted = onDeleted
     this.#targetOf = targetOf
     const sourceOf = (regionId: RegionId) => {
@@ -129,23 +129,23 @@ export class ApplyLoop {
   add({ target, entries }: ApplyTask): void {
     if (this.#isFailed) return
     this.#queue.push({ target, entries, number: ++this.#addedCount })
-    this.#decide()
+    this.#stage()
   }
 
   /** True if entries have been staged since the last `start`. */
   get isWaiting(): boolean {
-    return this.#startedCount < this.#decidedCount && this.#decided.length > 0
+    return this.#startedCount < this.#stagedCount && this.#staged.length > 0
   }
 
   /** True if the next batch should be written now: it is full, or a caller is waiting for one of its entries. */
   get isUrgent(): boolean {
-    return this.#isUrgent || this.#decidedBytes >= this.#maxBatchBytes
+    return this.#isUrgent || this.#stagedBytes >= this.#maxBatchBytes
   }
 
   /** Starts writing everything staged so far to the engine. */
   start(): void {
     if (!this.isWaiting) return
-    this.#startedCount = this.#decidedCount
+    this.#startedCount = this.#stagedCount
     if (this.#isRunning) return
     this.#isRunning = true
     void this.#run()
@@ -156,7 +156,7 @@ export class ApplyLoop {
    * has failed. It ignores later entries, which might never stop arriving.
    */
   async drained(target?: ApplyTarget): Promise<void> {
-    const pending = [...this.#written, ...this.#decided, ...this.#queue]
+    const pending = [...this.#written, ...this.#staged, ...this.#queue]
     const last = pending.findLast((task) => target === undefined || task.target === target)
     if (last === undefined) return
     while (!this.#isFailed && this.#firstPending <= last.number) {
@@ -167,14 +167,14 @@ export class ApplyLoop {
 
   /** Number of the oldest task that is not done. */
   get #firstPending(): number {
-    return (this.#written[0] ?? this.#decided[0] ?? this.#queue[0])?.number ?? Number.POSITIVE_INFINITY
+    return (this.#written[0] ?? this.#staged[0] ?? this.#queue[0])?.number ?? Number.POSITIVE_INFINITY
   }
 
   /** Resolves when everything staged so far is in the engine, or when the loop has failed. */
   async applied(): Promise<void> {
     // Read before `start`, which can stage more tasks than it starts. Waiting for those would spin on a batch that has
     // settled.
-    const count = this.#decidedCount
+    const count = this.#stagedCount
     this.start()
     while (this.#appliedCount < count && !this.#isFailed) await this.#nextBatch()
   }
@@ -187,7 +187,7 @@ export class ApplyLoop {
 
   async #run(): Promise<void> {
     try {
-      while (this.#appliedCount < this.#startedCount && this.#decided.length > 0) {
+      while (this.#appliedCount < this.#startedCount && this.#staged.length > 0) {
         this.#batch = this.#runBatch()
         await this.#batch
       }
@@ -202,45 +202,45 @@ export class ApplyLoop {
     if (this.#isFailed) return
     this.#isFailed = true
     this.#queue = []
-    this.#decided = []
+    this.#staged = []
     this.#onFailed(error)
   }
 
   /** Stages tasks until the next batch is full. */
-  #decide(): void {
+  #stage(): void {
     try {
-      while (this.#queue.length > 0 && this.#decidedBytes < this.#maxBatchBytes) this.#decideNext()
+      while (this.#queue.length > 0 && this.#stagedBytes < this.#maxBatchBytes) this.#stageNext()
     } catch (error) {
       this.#fail(error as Error)
     }
   }
 
-  #decideNext(): void {
+  #stageNext(): void {
     const { target, entries, number } = this.#queue[0]!
-    const isEarly = this.#answersEarly()
-    const decided: AppliedEntry[] = []
+    const isEarly = this.#shouldAckEarly()
+    const staged: AppliedEntry[] = []
     for (const entry of target.isMerged ? [] : entries) {
       const result = applyEntry(target.state, entry, this.#context, target.commandAt(entry))
       target.state = result.after
-      this.#endSource(result.effect)
-      this.#decidedBytes += entry.data.length
+      this.#markSourceMerged(result.effect)
+      this.#stagedBytes += entry.data.length
       this.#isUrgent ||= !isEarly || !isPlainWrite(result)
-      decided.push(result)
-      if (isLastOfBatch(result) || this.#decidedBytes >= this.#maxBatchBytes) break
+      staged.push(result)
+      if (isLastOfBatch(result) || this.#stagedBytes >= this.#maxBatchBytes) break
     }
-    if (target.isMerged || decided.length === entries.length) this.#queue.shift()
-    else this.#queue[0] = { target, number, entries: entries.slice(decided.length) }
-    if (decided.length === 0) return
-    this.#decided.push({ target, number, decided })
-    this.#decidedCount++
-    if (isEarly) target.onDecided(decided)
+    if (target.isMerged || staged.length === entries.length) this.#queue.shift()
+    else this.#queue[0] = { target, number, entries: entries.slice(staged.length) }
+    if (staged.length === 0) return
+    this.#staged.push({ target, number, staged })
+    this.#stagedCount++
+    if (isEarly) target.onStaged(staged)
   }
 
-  #takeBatch(): DecidedTask[] {
-    const cut = this.#decided.findIndex(({ decided }) => isLastOfBatch(decided.at(-1)!))
-    const batch = this.#decided.splice(0, cut < 0 ? this.#decided.length : cut + 1)
-    if (this.#decided.length > 0) return batch
-    this.#decidedBytes = 0
+  #takeBatch(): StagedTask[] {
+    const cut = this.#staged.findIndex(({ staged }) => isLastOfBatch(staged.at(-1)!))
+    const batch = this.#staged.splice(0, cut < 0 ? this.#staged.length : cut + 1)
+    if (this.#staged.length > 0) return batch
+    this.#stagedBytes = 0
     this.#isUrgent = false
     return batch
   }
@@ -252,36 +252,36 @@ export class ApplyLoop {
     const steps: EngineStep[] = []
     let mustSync = false
     for (const task of batch) {
-      const { target, decided } = task
+      const { target, staged } = task
       let deletedCount = 0
-      for (const { steps: own, effect } of decided) {
+      for (const { steps: own, effect } of staged) {
         for (const step of own) {
           steps.push(step)
           deletedCount += deletedKeyCount(step)
         }
-        mustSync ||= effect !== undefined && !unsynced.has(effect.type)
+        mustSync ||= effect !== undefined && !unsyncedEffects.has(effect.type)
       }
       if (deletedCount > 0) this.#onDeleted(target.state.region, deletedCount)
       // Write the apply state right after the target's last entry. At the end of the batch it would recreate a record
       // that a merge deletes.
       if (lastOf.get(target) !== task) continue
-      const { region, progress } = decided.at(-1)!.after
+      const { region, progress } = staged.at(-1)!.after
       steps.push({ type: 'put', cf: 'raft', key: applyStateKey(region.id), value: encodeApplyState(progress) })
     }
     const written = this.#write(steps, mustSync)
     // Stage the next batch while this one is being written.
-    this.#decide()
+    this.#stage()
     await written
     this.#written = []
     this.#appliedCount += batch.length
-    for (const { target, decided } of batch) target.onApplied(decided)
+    for (const { target, staged } of batch) target.onApplied(staged)
   }
 
-  #endSource(effect: ApplyEffect | undefined): void {
+  #markSourceMerged(effect: ApplyEffect | undefined): void {
     if (effect?.type !== 'commit-merge') return
     const { target } = this.#targetOf(effect.source.id)!
     target.isMerged = true
-    for (const { effect: earlier } of effect.caughtUp) this.#endSource(earlier)
+    for (const { effect: earlier } of effect.caughtUp) this.#markSourceMerged(earlier)
   }
 
   /** Writes puts and deletes in batches. A range delete is a separate engine call, issued in order between them. */

@@ -12,27 +12,27 @@ import { decodeEntry, eraftConfChanges } from '@stratakv/raft/wire'
 import type { AppliedEntry } from '../apply/apply-entry.ts'
 import { changesBytes } from '../command/region-command.ts'
 import type { LoadedReplica } from '../replica/load-replica.ts'
-import type { ProposeWaits } from '../replica/propose-waits.ts'
+import type { ProposeWaitHistogram } from '../replica/propose-wait-histogram.ts'
 import { Replica } from '../replica/replica.ts'
-import type { SnapshotExchange } from '../snapshot/snapshot-exchange.ts'
+import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
 import { initialTerm } from '../state-records.ts'
-import type { ApplyPace } from './apply-pace.ts'
+import type { ApplyScheduler } from './apply-scheduler.ts'
+import type { RaftPoller } from './raft-poller.ts'
 import type { RaftStoreOptions } from './raft-store-options.ts'
 import type { RegionObservers } from './region-observers.ts'
 import type { ReplicaTable } from './replica-table.ts'
-import type { Turns } from './turns.ts'
 
 /** The parts of a store that its replicas need. */
-export interface ReplicaSurroundings {
+export interface StoreContext {
   readonly clock: Clock
   readonly random: Random
   readonly logEngine: RaftLogEngine
   readonly replicas: ReplicaTable
-  readonly turns: Turns
-  readonly applyPace: ApplyPace
+  readonly poller: RaftPoller
+  readonly applyScheduler: ApplyScheduler
   readonly observers: RegionObservers
-  readonly snapshots: SnapshotExchange
-  readonly proposeWaits: ProposeWaits
+  readonly snapshots: SnapshotManager
+  readonly proposeWaits: ProposeWaitHistogram
   readonly readGuard: () => ReplicaReadGuard | undefined
   /** Called when entries of the replica are in the engine. */
   readonly onApplied: (replica: Replica, entries: readonly AppliedEntry[]) => void
@@ -40,7 +40,7 @@ export interface ReplicaSurroundings {
   readonly onFailed: (error: Error) => void
 }
 
-/** Creates a replica that is connected to its store. `isRestored`: its peer has run before, so the `VoteEmbargo` applies. */
+/** Creates a replica that is connected to its store. `isRestored`: its peer has run before, so the `RestartVoteGuard` applies. */
 export function connectReplica(
   loaded: LoadedReplica,
   meta: Peer,
@@ -50,15 +50,15 @@ export function connectReplica(
     random,
     logEngine,
     replicas,
-    turns,
-    applyPace,
+    poller,
+    applyScheduler,
     observers,
     snapshots,
     proposeWaits,
     readGuard,
     onApplied,
     onFailed,
-  }: ReplicaSurroundings,
+  }: StoreContext,
   options: RaftStoreOptions,
 ): Replica {
   const { id } = loaded.region
@@ -78,22 +78,22 @@ export function connectReplica(
       readEntries: (from, to, maxBytes) =>
         chain(logEngine.entries(id, from, to, { maxBytes }), (records) => records.map(decodeEntry)),
       onFailed,
-      onWork: () => turns.mark(replica),
+      onWork: () => poller.markDirty(replica),
       onApplied: (entries) => onApplied(replica, entries),
-      onReaderWaits: () => applyPace.readerWaits(),
-      tell: (message) => turns.tell(message),
+      onReaderWaits: () => applyScheduler.onReaderWaits(),
+      send: (message) => poller.enqueueMessage(message),
       readGuard,
       onRoleChange: (isLeader) => {
         const { region, term } = replica
         // A region is created with the initial term, so its first leader has the next term.
         const isFirst = term === initialTerm + 1
-        if (isLeader) observers.tell((observer) => observer.onBeginLeading?.(region, term, isFirst))
-        else observers.tell((observer) => observer.onEndLeading?.(region))
+        if (isLeader) observers.notify((observer) => observer.onBecomeLeader?.(region, term, isFirst))
+        else observers.notify((observer) => observer.onLoseLeadership?.(region))
       },
-      beforeHandOver: () =>
-        observers.beforeHandOver(replica.region, (changes) => writeTo(replica, changes, options.merge.maxEntryBytes)),
-      onHandOverEnd: () => observers.tell((observer) => observer.onHandOverEnd?.(replica.region)),
-      wantSnapshot: (atLeast) => snapshots.want(replica.region, atLeast),
+      beforeHandover: () =>
+        observers.beforeHandover(replica.region, (changes) => writeTo(replica, changes, options.merge.maxEntryBytes)),
+      onHandoverAborted: () => observers.notify((observer) => observer.onHandoverAborted?.(replica.region)),
+      requestSnapshot: (atLeast) => snapshots.request(replica.region, atLeast),
     },
     options,
   )

@@ -35,7 +35,7 @@ export interface ConsistencyCheckOptions {
 }
 
 /** The hash of a replica's data at one entry of its log. */
-interface Found {
+interface HashState {
   readonly index: LogIndex
   /** `undefined` until it is computed. */
   hash?: Uint8Array
@@ -50,7 +50,7 @@ interface Found {
 const rawMethod = 0
 
 /** The scan yields after this many entries, so that a large region does not block the event loop. */
-const sliceCount = 2_000
+const entriesPerYield = 2_000
 
 /**
  * In each interval, checks the least recently checked region. The leader proposes ComputeHash, at which every replica
@@ -60,34 +60,34 @@ export class ConsistencyCheck {
   readonly #deps: ConsistencyCheckDeps
   readonly #intervalMs: number
   /** The newest check of each region. */
-  readonly #found = new Map<RegionId, Found>()
-  readonly #begunAt = new Map<RegionId, Instant>()
+  readonly #state = new Map<RegionId, HashState>()
+  readonly #startedAt = new Map<RegionId, Instant>()
   /** Hashes are computed one after another, because each reads a whole region. */
   #computing: Promise<void> = Promise.resolve()
   #timer: Timer | undefined
   #isClosed = false
-  #agreedCount = 0
+  #passedCount = 0
 
   constructor(deps: ConsistencyCheckDeps, { intervalMs }: ConsistencyCheckOptions) {
     this.#deps = deps
     this.#intervalMs = intervalMs
-    this.#arm()
+    this.#scheduleNext()
   }
 
   /** Number of checks in which a local replica matched its leader. */
-  get agreedCount(): number {
-    return this.#agreedCount
+  get passedCount(): number {
+    return this.#passedCount
   }
 
   /** Must be called while the entry at `index` is the last one applied, because it hashes the engine's current data. */
   compute(region: Region, index: LogIndex, context: Uint8Array): void {
     // This store supports no other method, and skips such a check.
     if (this.#isClosed || context[0] !== rawMethod) return
-    const found: Found = { index }
-    this.#found.set(region.id, found)
+    const state: HashState = { index }
+    this.#state.set(region.id, state)
     const snapshot = this.#deps.engine.snapshot()
     this.#computing = this.#computing
-      .then(() => (this.#isWanted(region.id, found) ? this.#compute(region, found, snapshot, context) : undefined))
+      .then(() => (this.#isCurrent(region.id, state) ? this.#compute(region, state, snapshot, context) : undefined))
       .catch((error: Error) => {
         if (!this.#isClosed) this.#deps.onFailed(error)
       })
@@ -96,17 +96,17 @@ export class ConsistencyCheck {
 
   /** Verifies the local hash against the leader's hash at `index`. */
   verify(regionId: RegionId, index: LogIndex, hash: Uint8Array): void {
-    const found = this.#found.get(regionId)
+    const state = this.#state.get(regionId)
     // The replica has not applied that entry: it is new, or has received a snapshot since.
-    if (this.#isClosed || found?.index !== index) return
-    found.expected = hash
-    this.#compare(regionId, found)
+    if (this.#isClosed || state?.index !== index) return
+    state.expected = hash
+    this.#compare(regionId, state)
   }
 
   /** Must be called when the region's replica is removed or replaced. */
   forget(regionId: RegionId): void {
-    this.#found.delete(regionId)
-    this.#begunAt.delete(regionId)
+    this.#state.delete(regionId)
+    this.#startedAt.delete(regionId)
   }
 
   /** Aborts a running computation. */
@@ -116,22 +116,22 @@ export class ConsistencyCheck {
     await this.#computing
   }
 
-  #arm(): void {
+  #scheduleNext(): void {
     if (this.#intervalMs === 0 || this.#isClosed) return
     this.#timer = this.#deps.clock.after(this.#intervalMs, () => {
       this.#begin()
-      this.#arm()
+      this.#scheduleNext()
     })
   }
 
   #begin(): void {
-    let next: { regionId: RegionId; begunAt: Instant } | undefined
+    let next: { regionId: RegionId; startedAt: Instant } | undefined
     for (const { regionId, isLeader } of this.#deps.replicas.values()) {
-      const begunAt = this.#begunAt.get(regionId) ?? Number.NEGATIVE_INFINITY
-      if (isLeader && (next === undefined || begunAt < next.begunAt)) next = { regionId, begunAt }
+      const startedAt = this.#startedAt.get(regionId) ?? Number.NEGATIVE_INFINITY
+      if (isLeader && (next === undefined || startedAt < next.startedAt)) next = { regionId, startedAt }
     }
     if (next === undefined) return
-    this.#begunAt.set(next.regionId, this.#deps.clock.now())
+    this.#startedAt.set(next.regionId, this.#deps.clock.now())
     this.#propose(next.regionId, { type: 'compute-hash', context: Uint8Array.of(rawMethod) })
   }
 
@@ -141,11 +141,11 @@ export class ConsistencyCheck {
     if (replica?.isLeader) replica.propose({ epoch: replica.region.epoch, body }).catch(() => {})
   }
 
-  #isWanted(regionId: RegionId, found: Found): boolean {
-    return !this.#isClosed && this.#found.get(regionId) === found
+  #isCurrent(regionId: RegionId, state: HashState): boolean {
+    return !this.#isClosed && this.#state.get(regionId) === state
   }
 
-  async #compute(region: Region, found: Found, snapshot: EngineSnapshot, context: Uint8Array): Promise<void> {
+  async #compute(region: Region, state: HashState, snapshot: EngineSnapshot, context: Uint8Array): Promise<void> {
     const { checksum, clock } = this.#deps
     let crc = 0
     let count = 0
@@ -158,12 +158,12 @@ export class ConsistencyCheck {
         upperBound: dataEndKey(region.endKey),
       })
       try {
-        for (let isThere = await cursor.seekToFirst(); isThere; isThere = await cursor.next()) {
+        for (let isValid = await cursor.seekToFirst(); isValid; isValid = await cursor.next()) {
           add(cursor.key)
           add(cursor.value)
-          if (++count % sliceCount !== 0) continue
+          if (++count % entriesPerYield !== 0) continue
           await sleep(clock, 0)
-          if (!this.#isWanted(region.id, found)) return
+          if (!this.#isCurrent(region.id, state)) return
         }
       } finally {
         cursor.close()
@@ -172,18 +172,18 @@ export class ConsistencyCheck {
     const stateKey = regionStateKey(region.id)
     add(stateKey)
     add((await snapshot.get('raft', stateKey)) ?? new Uint8Array(0))
-    if (!this.#isWanted(region.id, found)) return
+    if (!this.#isCurrent(region.id, state)) return
     const hash = new Uint8Array(4)
     new DataView(hash.buffer).setUint32(0, crc)
-    found.hash = hash
-    this.#compare(region.id, found)
-    this.#propose(region.id, { type: 'verify-hash', index: found.index, hash, context })
+    state.hash = hash
+    this.#compare(region.id, state)
+    this.#propose(region.id, { type: 'verify-hash', index: state.index, hash, context })
   }
 
-  #compare(regionId: RegionId, { index, hash, expected }: Found): void {
+  #compare(regionId: RegionId, { index, hash, expected }: HashState): void {
     if (hash === undefined || expected === undefined) return
-    this.#found.delete(regionId)
-    if (equalBytes(hash, expected)) this.#agreedCount++
+    this.#state.delete(regionId)
+    if (equalBytes(hash, expected)) this.#passedCount++
     else this.#deps.onFailed(new InconsistentReplicaError(regionId, index, expected, hash))
   }
 }

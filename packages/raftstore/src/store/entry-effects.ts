@@ -6,13 +6,13 @@ import type { ConsistencyCheck } from './consistency-check.ts'
 import type { LogCompactor } from './log-compactor.ts'
 import type { MergeDriver } from './merge-driver.ts'
 import type { RegionObservers } from './region-observers.ts'
-import type { ReplicaLives } from './replica-lives.ts'
+import type { ReplicaLifecycle } from './replica-lifecycle.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
 export interface EntryEffectsDeps {
   readonly storeId: StoreId
   readonly replicas: ReplicaTable
-  readonly lives: ReplicaLives
+  readonly lifecycle: ReplicaLifecycle
   readonly merges: MergeDriver
   readonly consistency: ConsistencyCheck
   readonly compactor: LogCompactor
@@ -35,33 +35,34 @@ export class EntryEffects {
 
   /** Must be called when entries of the replica are in the engine. */
   applied(replica: Replica, entries: readonly AppliedEntry[]): void {
-    const { replicas, observers, lives, storeId, isStopped } = this.#deps
+    const { replicas, observers, lifecycle, storeId, isStopped } = this.#deps
     const { isLeader, region: before } = replica
     // This replica may be leaving, but its splits and merges have already changed other regions, so they still count.
-    const isGoing = replicas.isChanging(replica.regionId)
-    if (!isGoing) replica.applied(entries)
+    const isBeingRemoved = replicas.isChanging(replica.regionId)
+    if (!isBeingRemoved) replica.applied(entries)
     if (isStopped()) return
-    const hasChanged = !isGoing && before !== replica.region
-    if (hasChanged) replicas.moved()
-    const hearsWrites = !isGoing && observers.hearsWrites
+    const hasChanged = !isBeingRemoved && before !== replica.region
+    if (hasChanged) replicas.invalidateOrder()
+    const observesWrites = !isBeingRemoved && observers.observesWrites
     for (const entry of entries) {
-      if (hearsWrites) observers.applied(entry)
-      if (entry.effect !== undefined) this.#follow(replica, entry.effect, entry.after.region, isLeader && !isGoing)
+      if (observesWrites) observers.applied(entry)
+      if (entry.effect !== undefined)
+        this.#handleEffect(replica, entry.effect, entry.after.region, isLeader && !isBeingRemoved)
     }
-    if (hasChanged && !replica.region.peers.some((peer) => peer.storeId === storeId)) lives.destroy(replica)
+    if (hasChanged && !replica.region.peers.some((peer) => peer.storeId === storeId)) lifecycle.destroy(replica)
   }
 
-  #follow(replica: Replica, effect: ApplyEffect, region: Region, isLeader: boolean): void {
-    const { replicas, lives, merges, consistency, compactor, observers, receive } = this.#deps
+  #handleEffect(replica: Replica, effect: ApplyEffect, region: Region, isLeader: boolean): void {
+    const { replicas, lifecycle, merges, consistency, compactor, observers, receive } = this.#deps
     if (effect.type === 'compute-hash') consistency.compute(region, effect.index, effect.context)
     if (effect.type === 'verify-hash') consistency.verify(region.id, effect.index, effect.hash)
     if (effect.type === 'compact-log') compactor.add(replica.regionId, effect.truncated.index)
     if (effect.type === 'prepare-merge') merges.check(replica)
-    if (effect.type === 'commit-merge') lives.takeOver(effect, region)
-    if (changesEpoch(effect)) observers.tell((observer) => observer.onRegionChange?.({ type: 'epoch', region }))
+    if (effect.type === 'commit-merge') lifecycle.finishMerge(effect, region)
+    if (changesEpoch(effect)) observers.notify((observer) => observer.onRegionChange?.({ type: 'epoch', region }))
     if (effect.type !== 'split') return
-    replicas.moved()
-    lives.addSplit(region, effect.created, isLeader)
+    replicas.invalidateOrder()
+    lifecycle.addSplit(region, effect.created, isLeader)
     for (const created of effect.created) {
       const vote = replicas.takeEarlyVote(created.id)
       if (vote !== undefined) receive(vote)

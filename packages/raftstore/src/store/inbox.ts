@@ -1,16 +1,16 @@
 import type { StoreId } from '@stratakv/core'
 import type { PeerMessage, PeerTransport } from '../peer-message.ts'
-import type { SnapshotExchange } from '../snapshot/snapshot-exchange.ts'
+import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
 import { mergedNotice, routeOf, tombstoneFor } from './message-route.ts'
-import type { ReplicaLives } from './replica-lives.ts'
+import type { ReplicaLifecycle } from './replica-lifecycle.ts'
 import type { ReplicaTable } from './replica-table.ts'
-import { creationObstacle } from './snapshot-obstacles.ts'
+import { findCreationBlocker } from './snapshot-overlaps.ts'
 
 export interface InboxDeps {
   readonly storeId: StoreId
   readonly replicas: ReplicaTable
-  readonly lives: ReplicaLives
-  readonly snapshots: SnapshotExchange
+  readonly lifecycle: ReplicaLifecycle
+  readonly snapshots: SnapshotManager
   readonly transport: PeerTransport
 }
 
@@ -45,37 +45,37 @@ export class Inbox {
   }
 
   #route(message: PeerMessage): void {
-    const { storeId, replicas, lives, snapshots, transport } = this.#deps
+    const { storeId, replicas, lifecycle, snapshots, transport } = this.#deps
     const replica = replicas.get(message.regionId)
-    const isHere = message.to.storeId === storeId && !replicas.isChanging(message.regionId)
-    const route = isHere ? routeOf(message, replica) : 'drop'
+    const canReadLocally = message.to.storeId === storeId && !replicas.isChanging(message.regionId)
+    const route = canReadLocally ? routeOf(message, replica) : 'drop'
     if (route !== 'step') snapshots.discard(message)
     if (route === 'create') {
-      if (this.#mayCreate(message)) lives.create(message)
+      if (this.#mayCreate(message)) lifecycle.create(message)
       else {
         replicas.keepEarlyVote(message)
-        this.#answerForBuried(message)
+        this.#replyIfMerged(message)
       }
     } else if (replica === undefined || route === 'drop') this.#droppedCount++
-    else if (route === 'destroy') lives.destroy(replica)
+    else if (route === 'destroy') lifecycle.destroy(replica)
     else if (route === 'record-merge') replica.knownMergedInto = message.mergedInto
     else if (route === 'send-tombstone') transport.send(tombstoneFor(replica, message))
-    else if (message.extra !== undefined) replica.sleep.heed(message, message.extra)
+    else if (message.extra !== undefined) replica.hibernation.onExtraMessage(message, message.extra)
     else if (message.message.type !== 'snapshot') replica.step(message)
-    else if (snapshots.admits(message)) {
+    else if (snapshots.canStep(message)) {
       replica.step(message)
-      snapshots.stepped(message, replica.node.pendingSnapshot)
+      snapshots.afterStep(message, replica.node.pendingSnapshot)
     } else snapshots.discard(message)
   }
 
   /** Notifies the sender that its region was merged, if a local tombstone records that. */
-  #answerForBuried(message: PeerMessage): void {
+  #replyIfMerged(message: PeerMessage): void {
     this.#droppedCount++
     const { replicas, transport } = this.#deps
     const { regionId, to, isTombstone } = message
-    const buried = replicas.tombstone(regionId)
-    if (isTombstone || buried?.mergedInto === undefined || !replicas.isRemoved(regionId, to)) return
-    transport.send(mergedNotice(buried.region, buried.mergedInto, message))
+    const tombstone = replicas.tombstone(regionId)
+    if (isTombstone || tombstone?.mergedInto === undefined || !replicas.isRemoved(regionId, to)) return
+    transport.send(mergedNotice(tombstone.region, tombstone.mergedInto, message))
   }
 
   /**
@@ -86,6 +86,6 @@ export class Inbox {
   #mayCreate({ regionId, to, range, isTombstone }: PeerMessage): boolean {
     const { replicas } = this.#deps
     if (range === undefined || isTombstone || replicas.isRemoved(regionId, to)) return false
-    return creationObstacle({ id: regionId, ...range }, replicas) === undefined
+    return findCreationBlocker({ id: regionId, ...range }, replicas) === undefined
   }
 }

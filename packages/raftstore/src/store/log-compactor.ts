@@ -30,7 +30,7 @@ export class LogCompactor {
   add(regionId: RegionId, index: LogIndex): void {
     if (this.#isClosed) return
     this.#due.set(regionId, Math.max(index + 1, this.#due.get(regionId) ?? 0))
-    this.#arm()
+    this.#scheduleNext()
   }
 
   close(): void {
@@ -42,7 +42,7 @@ export class LogCompactor {
     await this.#run
   }
 
-  #arm(): void {
+  #scheduleNext(): void {
     if (this.#timer !== undefined || this.#isRunning || this.#isClosed) return
     this.#timer = this.#deps.clock.after(this.#intervalMs, () => {
       this.#timer = undefined
@@ -64,6 +64,6 @@ export class LogCompactor {
     } finally {
       this.#isRunning = false
     }
-    if (this.#due.size > 0) this.#arm()
+    if (this.#due.size > 0) this.#scheduleNext()
   }
 }

@@ -1,5 +1,5 @@
 import type { KvEngine, RaftLogEngine, RegionId } from '@stratakv/core'
-import { ForeignRaftLogError } from '../errors.ts'
+import { RaftLogMismatchError } from '../errors.ts'
 import { storeIdentKey } from '../keys.ts'
 import { decodeStoreIdent, encodeStoreIdent } from '../state-records.ts'
 
@@ -26,6 +26,6 @@ export async function claimLog(engine: KvEngine, logEngine: RaftLogEngine): Prom
   }
   const { clusterId, storeId } = decodeStoreIdent(ownerKey, owner)
   if (clusterId !== identity.clusterId || storeId !== identity.storeId) {
-    throw new ForeignRaftLogError(identity, { clusterId, storeId })
+    throw new RaftLogMismatchError(identity, { clusterId, storeId })
   }
 }

@@ -4,7 +4,7 @@ export interface LogPurgerDeps {
   readonly logEngine: RaftLogEngine
   readonly clock: Clock
   /** Called with the regions that keep old log files from being purged. Their logs should be compacted. */
-  readonly onHeldBack: (regions: readonly RegionId[]) => void
+  readonly onCompactionNeeded: (regions: readonly RegionId[]) => void
   readonly onFailed: (error: Error) => void
 }
 
@@ -39,8 +39,8 @@ export class LogPurger {
 
   async purge(): Promise<void> {
     try {
-      const heldBack = await this.#deps.logEngine.purge()
-      if (!this.#isClosed && heldBack.length > 0) this.#deps.onHeldBack(heldBack)
+      const blockingRegions = await this.#deps.logEngine.purge()
+      if (!this.#isClosed && blockingRegions.length > 0) this.#deps.onCompactionNeeded(blockingRegions)
     } catch (error) {
       // A purge needs some space itself. On a full disk it fails, and is retried later.
       if (!this.#isClosed && !(error instanceof NoSpaceError)) this.#deps.onFailed(error as Error)

@@ -26,7 +26,7 @@ interface Batch {
   readonly durable: (() => void)[]
   isWritten: boolean
   /** Positions in `changes` at which another write to the engine begins. */
-  readonly cuts: number[]
+  readonly splitPoints: number[]
   /** Size of the entries after the last split point. */
   bytes: number
 }
@@ -44,7 +44,7 @@ export class LogWriter {
   readonly #events: LogWriterEvents
   #next: Batch = emptyBatch()
   /** Oldest first. */
-  readonly #underWay: Batch[] = []
+  readonly #inFlight: Batch[] = []
   #waiting: (() => void)[] = []
   #hasFailed = false
 
@@ -56,7 +56,7 @@ export class LogWriter {
 
   /** True if poll rounds must wait for the write in flight. */
   get isStalled(): boolean {
-    return this.#poolSize === 0 && this.#underWay.length > 0
+    return this.#poolSize === 0 && this.#inFlight.length > 0
   }
 
   /**
@@ -64,11 +64,11 @@ export class LogWriter {
    * failure. It ignores later changes.
    */
   async drained(regionId?: RegionId): Promise<void> {
-    const concerns = ({ changes, durable }: Batch) =>
+    const isRelevant = ({ changes, durable }: Batch) =>
       regionId === undefined ? durable.length > 0 : changes.some((change) => change.regionId === regionId)
-    const last = [...this.#underWay, this.#next].findLast(concerns)
+    const last = [...this.#inFlight, this.#next].findLast(isRelevant)
     if (last === undefined) return
-    while (!this.#hasFailed && (last === this.#next || this.#underWay.includes(last))) {
+    while (!this.#hasFailed && (last === this.#next || this.#inFlight.includes(last))) {
       this.flush()
       await new Promise<void>((resolve) => this.#waiting.push(resolve))
     }
@@ -79,7 +79,7 @@ export class LogWriter {
     const batch = this.#next
     // Only here can a write be split: the entries of a region and its Raft state must be written atomically.
     if (batch.bytes >= maxWriteBytes) {
-      batch.cuts.push(batch.changes.length)
+      batch.splitPoints.push(batch.changes.length)
       batch.bytes = 0
     }
     for (const change of changes) {
@@ -92,10 +92,10 @@ export class LogWriter {
   /** Starts a write of the added changes, if another write may be in flight. */
   flush(): void {
     if (this.#next.durable.length === 0 || this.#hasFailed) return
-    if (this.#underWay.length >= Math.max(1, this.#poolSize) || this.#dependsOnWriteInFlight()) return
+    if (this.#inFlight.length >= Math.max(1, this.#poolSize) || this.#dependsOnWriteInFlight()) return
     const batch = this.#next
     this.#next = emptyBatch()
-    this.#underWay.push(batch)
+    this.#inFlight.push(batch)
     void this.#write(batch)
   }
 
@@ -105,20 +105,20 @@ export class LogWriter {
    * in flight.
    */
   #dependsOnWriteInFlight(): boolean {
-    if (this.#underWay.length === 0) return false
+    if (this.#inFlight.length === 0) return false
     const regionIds = new Set(this.#next.changes.map(({ regionId }) => regionId))
-    return this.#underWay.some(({ changes }) => changes.some(({ regionId }) => regionIds.has(regionId)))
+    return this.#inFlight.some(({ changes }) => changes.some(({ regionId }) => regionIds.has(regionId)))
   }
 
   /** Never rejects, because it is not awaited. */
   async #write(batch: Batch): Promise<void> {
     try {
-      const { changes, cuts } = batch
-      if (cuts.length === 0) await this.#engine.write(changes, { sync: true })
+      const { changes, splitPoints } = batch
+      if (splitPoints.length === 0) await this.#engine.write(changes, { sync: true })
       else {
         // One after another, so that no part is written after an earlier one has failed.
-        for (const [at, from] of [0, ...cuts].entries())
-          await this.#engine.write(changes.slice(from, cuts[at]), { sync: true })
+        for (const [at, from] of [0, ...splitPoints].entries())
+          await this.#engine.write(changes.slice(from, splitPoints[at]), { sync: true })
       }
       batch.isWritten = true
       this.#report()
@@ -132,8 +132,8 @@ export class LogWriter {
 
   /** Calls back in submission order: a finished write waits for earlier ones. */
   #report(): void {
-    while (!this.#hasFailed && this.#underWay[0]?.isWritten) {
-      for (const durable of this.#underWay.shift()!.durable) durable()
+    while (!this.#hasFailed && this.#inFlight[0]?.isWritten) {
+      for (const durable of this.#inFlight.shift()!.durable) durable()
     }
     for (const resolve of this.#waiting.splice(0)) resolve()
     this.#events.onWritten()
@@ -141,5 +141,5 @@ export class LogWriter {
 }
 
 function emptyBatch(): Batch {
-  return { changes: [], durable: [], isWritten: false, cuts: [], bytes: 0 }
+  return { changes: [], durable: [], isWritten: false, splitPoints: [], bytes: 0 }
 }

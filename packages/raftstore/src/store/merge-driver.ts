@@ -2,15 +2,15 @@ import { type Region, type RegionEpoch, type RegionId, RegionNotFoundError, type
 import { MergeError } from '../apply/merge-region.ts'
 import type { RegionCommand } from '../command/region-command.ts'
 import type { MergeState, RegionState } from '../region-state.ts'
-import { entriesBehind, isSameRegion, type MergeLimits, mergeCommand } from '../replica/merge-readiness.ts'
+import { entriesAfter, isSameRegion, type MergeLimits, mergeCommand } from '../replica/merge-readiness.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
 /** What this store knows about a merge target, from its replica or its tombstone. */
-export interface TargetFacts {
+export interface MergeTargetState {
   readonly epoch: RegionEpoch
   /** True when the target has a replica on this store. */
-  readonly isHere: boolean
+  readonly canReadLocally: boolean
   /** The epoch in the last Raft snapshot that was applied to this replica. */
   readonly restoredEpoch: RegionEpoch | undefined
 }
@@ -24,21 +24,21 @@ export interface TargetFacts {
  * - `wait`: unknown. If the target passed the epoch through a snapshot, the merge may be among the entries that it
  *   skipped.
  */
-export function mergeVerdict(
+function decideMergeAction(
   { target: { epoch } }: MergeState,
-  target: TargetFacts | undefined,
+  target: MergeTargetState | undefined,
 ): 'commit' | 'roll-back' | 'wait' {
   if (target === undefined) return 'wait'
-  if (isPast(target.epoch, epoch)) {
-    return target.restoredEpoch !== undefined && isPast(target.restoredEpoch, epoch) ? 'wait' : 'roll-back'
+  if (isNewerEpoch(target.epoch, epoch)) {
+    return target.restoredEpoch !== undefined && isNewerEpoch(target.restoredEpoch, epoch) ? 'wait' : 'roll-back'
   }
-  const isThat = target.epoch.version === epoch.version && target.epoch.confVer === epoch.confVer
-  return isThat && target.isHere ? 'commit' : 'wait'
+  const hasSameEpoch = target.epoch.version === epoch.version && target.epoch.confVer === epoch.confVer
+  return hasSameEpoch && target.canReadLocally ? 'commit' : 'wait'
 }
 
 /** True if either counter of `epoch` is greater than that of `other`. */
-export function isPast(epoch: RegionEpoch, mark: RegionEpoch): boolean {
-  return epoch.version > mark.version || epoch.confVer > mark.confVer
+export function isNewerEpoch(epoch: RegionEpoch, other: RegionEpoch): boolean {
+  return epoch.version > other.version || epoch.confVer > other.confVer
 }
 
 export interface MergeDriverDeps {
@@ -62,7 +62,7 @@ export class MergeDriver {
     // Reject an impossible merge before observers write anything for it.
     this.#prepareCommand(sourceId, target)
     const source = this.#deps.replicas.get(sourceId)!
-    await source.handOver(() => source.propose(this.#prepareCommand(sourceId, target)))
+    await source.handover(() => source.propose(this.#prepareCommand(sourceId, target)))
   }
 
   /** @throws MergeError, RegionNotFoundError, NotLeaderError, MergingModeError */
@@ -72,39 +72,44 @@ export class MergeDriver {
     const into = replicas.get(target.id)
     if (source === undefined) throw new RegionNotFoundError(sourceId)
     if (into === undefined || !isSameRegion(into.region, target) || into.merging !== undefined) {
-      throw new MergeError(source.region, `target region ${target.id} is missing, has changed or is merging on store ${storeId}`)
+      throw new MergeError(
+        source.region,
+        `target region ${target.id} is missing, has changed or is merging on store ${storeId}`,
+      )
     }
     for (const { merging } of replicas.values()) {
-      if (merging?.target.id === sourceId) throw new MergeError(source.region, 'another region is being merged into this one')
+      if (merging?.target.id === sourceId)
+        throw new MergeError(source.region, 'another region is being merged into this one')
     }
     return mergeCommand(source, into.region, limits)
   }
 
   check(source: Replica): void {
     const { merging } = source
-    if (source.knownMergedInto !== undefined) this.#endOrphan(source, source.knownMergedInto)
+    if (source.knownMergedInto !== undefined) this.#destroyOrphan(source, source.knownMergedInto)
     else if (merging !== undefined) {
       const { epoch } = source.region
-      const verdict = mergeVerdict(merging, this.#targetFacts(merging.target))
-      if (verdict === 'roll-back') source.suggest({ epoch, body: { type: 'rollback-merge', commit: merging.commit } })
-      if (verdict === 'commit') this.#commit(source, merging)
+      const action = decideMergeAction(merging, this.#targetState(merging.target))
+      if (action === 'roll-back')
+        source.proposeOrForward({ epoch, body: { type: 'rollback-merge', commit: merging.commit } })
+      if (action === 'commit') this.#commit(source, merging)
     }
   }
 
-  #targetFacts({ id }: Region): TargetFacts | undefined {
+  #targetState({ id }: Region): MergeTargetState | undefined {
     const target = this.#deps.replicas.get(id)
     if (target?.isInitialized) {
       const { region, restoredEpoch } = target
-      return { epoch: region.epoch, restoredEpoch, isHere: true }
+      return { epoch: region.epoch, restoredEpoch, canReadLocally: true }
     }
-    const buried = this.#deps.replicas.tombstone(id)
-    return buried && { epoch: buried.region.epoch, restoredEpoch: buried.restoredEpoch, isHere: false }
+    const tombstone = this.#deps.replicas.tombstone(id)
+    return tombstone && { epoch: tombstone.region.epoch, restoredEpoch: tombstone.restoredEpoch, canReadLocally: false }
   }
 
   #commit(source: Replica, { target, minIndex, commit }: NonNullable<RegionState['merging']>): void {
     const replica = this.#deps.replicas.get(target.id)
     if (!replica?.isLeader) return
-    const entries = entriesBehind(source.log, minIndex - 1, commit)
+    const entries = entriesAfter(source.log, minIndex - 1, commit)
     if (entries === undefined) return
     const body = { type: 'commit-merge', source: source.region, commit, entries } as const
     replica.propose({ epoch: target.epoch, body }).catch(() => {})
@@ -116,11 +121,11 @@ export class MergeDriver {
    * Raft snapshot without the source's keys, when the target was split after the merge. The source would then block the
    * region that now owns those keys from moving to this store.
    */
-  #endOrphan(source: Replica, { id, peers, epoch }: Region): void {
+  #destroyOrphan(source: Replica, { id, peers, epoch }: Region): void {
     const { replicas, storeId } = this.#deps
     const target = replicas.occupant(id)
-    const isAwaited = peers.some((peer) => peer.storeId === storeId) && replicas.tombstone(id) === undefined
-    const canTakeOver = target === undefined ? isAwaited : !isPast(target.region.epoch, epoch)
-    if (!canTakeOver) this.#deps.destroy(source)
+    const isExpected = peers.some((peer) => peer.storeId === storeId) && replicas.tombstone(id) === undefined
+    const canCommit = target === undefined ? isExpected : !isNewerEpoch(target.region.epoch, epoch)
+    if (!canCommit) this.#deps.destroy(source)
   }
 }

@@ -31,11 +31,11 @@ export interface RaftStoreDeps {
    * the region cannot be read on this store until a restart. On a nearly full disk it is better to wait for the engine:
    * see `DiskSpaceGate.hasDiskHeadroom`.
    */
-  readonly mayAnswerEarly?: () => boolean
+  readonly canAckEarly?: () => boolean
   /** Called when a received snapshot cannot be read back. Its replica serves nothing until the leader has sent another. Must not throw. */
-  readonly onSnapshotDamaged?: (regionId: RegionId, error: Error) => void
+  readonly onSnapshotCorrupted?: (regionId: RegionId, error: Error) => void
   /** Schedules the store's next poll round. Must not run it synchronously. Default: `queueMicrotask`. */
-  readonly schedule?: (turn: () => void) => void
+  readonly schedule?: (run: () => void) => void
 }
 
 /** A point-in-time copy of a region that has a replica on a store. */
@@ -51,7 +51,7 @@ export interface RaftStoreOptions extends ReplicaOptions {
   }
   readonly merge: MergeLimits & {
     /** `raftstore.merge-check-tick-interval`: how often the store tries to finish prepared merges. */
-    readonly checkMs: number
+    readonly checkIntervalMs: number
   }
   readonly storeId: StoreId
   /** `raftstore.raft-base-tick-interval`. */
@@ -71,11 +71,11 @@ export interface RaftStoreOptions extends ReplicaOptions {
    * `raftstore.consistency-check-interval`: how often one of the regions that this store leads is checked. 0 disables
    * checks.
    */
-  readonly consistencyCheckMs: number
+  readonly consistencyCheckIntervalMs: number
   /** `raftstore.raft-log-compact-sync-interval`: how often compacted entries are removed from the log engine. */
-  readonly logCompactSyncMs: number
+  readonly logCompactSyncIntervalMs: number
   /** `raftstore.raft-engine-purge-interval`: how often the log engine frees disk space. */
-  readonly logPurgeMs: number
+  readonly logPurgeIntervalMs: number
   /** A directory that only this store uses. It is created when it is missing. */
   readonly snapshotDirectory: string
   /** Approximate size limit of a chunk of a Raft snapshot. */
@@ -94,16 +94,16 @@ export const defaultRaftStoreOptions: Omit<RaftStoreOptions, 'storeId' | 'snapsh
   maxMessageBytes: MiB(1),
   maxInflightCount: 256,
   maxApplyingBytes: MiB(16),
-  hibernation: { isOn: true, staleCheckTicks: 300 },
+  hibernation: { isEnabled: true, staleCheckTicks: 300 },
   storeIoPoolSize: 1,
   maxApplyBatchBytes: MiB(1),
   // This limits the engine to a few hundred batches per second, instead of one per log write.
   applyDelayMs: 5,
-  consistencyCheckMs: 0,
-  logCompactSyncMs: 2000,
-  logPurgeMs: 10_000,
+  consistencyCheckIntervalMs: 0,
+  logCompactSyncIntervalMs: 2000,
+  logPurgeIntervalMs: 10_000,
   logGc: { intervalMs: 3000, threshold: 50, maxCount: 73_728, maxBytes: MiB(72), maxReserveRounds: 6 },
-  merge: { checkMs: 2000, maxLogGap: 10, maxEntryBytes: MiB(8) },
+  merge: { checkIntervalMs: 2000, maxLogGap: 10, maxEntryBytes: MiB(8) },
   snapshotChunkBytes: KiB(512),
 }
 
@@ -115,8 +115,8 @@ export const raftStoreDepsCheck = is.object<RaftStoreDeps>({
   random: is.random,
   checksum: is.checksum,
   fileSystem: is.fileSystem,
-  mayAnswerEarly: is.optional(is.function),
-  onSnapshotDamaged: is.optional(is.function),
+  canAckEarly: is.optional(is.function),
+  onSnapshotCorrupted: is.optional(is.function),
   schedule: is.optional(is.function),
 })
 export const raftStoreOptionsCheck = is.object<RaftStoreOptions>({
@@ -127,15 +127,15 @@ export const raftStoreOptionsCheck = is.object<RaftStoreOptions>({
     maxReserveRounds: is.nonNegative,
     intervalMs: is.nonNegative,
   }),
-  merge: is.object({ maxLogGap: is.nonNegative, maxEntryBytes: is.nonNegative, checkMs: is.nonNegative }),
+  merge: is.object({ maxLogGap: is.nonNegative, maxEntryBytes: is.nonNegative, checkIntervalMs: is.nonNegative }),
   storeId: is.nonNegative,
   baseTickMs: is.number(1),
   storeIoPoolSize: is.nonNegative,
   maxApplyBatchBytes: is.number(1),
   applyDelayMs: is.nonNegative,
-  consistencyCheckMs: is.nonNegative,
-  logCompactSyncMs: is.nonNegative,
-  logPurgeMs: is.nonNegative,
+  consistencyCheckIntervalMs: is.nonNegative,
+  logCompactSyncIntervalMs: is.nonNegative,
+  logPurgeIntervalMs: is.nonNegative,
   snapshotDirectory: is.string,
   snapshotChunkBytes: is.number(1),
   electionTicks: is.nonNegative,

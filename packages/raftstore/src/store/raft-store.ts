@@ -15,29 +15,30 @@ import {
   StoreStoppedError,
 } from '@stratakv/core'
 import { eraftConfChanges } from '@stratakv/raft/wire'
-import { SnapshotRefusedError } from '../errors.ts'
+import { SnapshotRejectedError } from '../errors.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import { loadRegionRecords } from '../region-records.ts'
 import { isSoleVoter } from '../region-voters.ts'
 import type { LoadedReplica } from '../replica/load-replica.ts'
-import { ProposeWaits } from '../replica/propose-waits.ts'
+import { ProposeWaitHistogram } from '../replica/propose-wait-histogram.ts'
 import type { Replica } from '../replica/replica.ts'
 import { type ReplicaView, replicaView } from '../replica/replica-view.ts'
-import { type SnapshotCounts, SnapshotExchange } from '../snapshot/snapshot-exchange.ts'
+import { type SnapshotCounts, SnapshotManager } from '../snapshot/snapshot-manager.ts'
 import { SnapshotSpool } from '../snapshot/snapshot-spool.ts'
 import { ApplyLoop } from './apply-loop.ts'
-import { ApplyPace } from './apply-pace.ts'
-import { connectReplica, type ReplicaSurroundings } from './connect-replica.ts'
+import { ApplyScheduler } from './apply-scheduler.ts'
+import { connectReplica, type StoreContext } from './connect-replica.ts'
 import { ConsistencyCheck } from './consistency-check.ts'
 import { EntryEffects } from './entry-effects.ts'
 import { HotReads } from './hot-reads.ts'
 import { Inbox } from './inbox.ts'
-import { handOverLeaders } from './leader-handover.ts'
+import { evictLeaders } from './leader-eviction.ts'
 import { LogCompactor } from './log-compactor.ts'
 import { claimLog } from './log-owner.ts'
 import { LogPurger } from './log-purger.ts'
 import { LogWriter } from './log-writer.ts'
 import { MergeDriver } from './merge-driver.ts'
+import { RaftPoller } from './raft-poller.ts'
 import {
   type RaftStoreDeps,
   type RaftStoreOptions,
@@ -46,16 +47,15 @@ import {
   raftStoreOptionsCheck,
 } from './raft-store-options.ts'
 import { RegionObservers } from './region-observers.ts'
-import { ReplicaLives } from './replica-lives.ts'
+import { ReplicaLifecycle } from './replica-lifecycle.ts'
 import { finishInterrupted } from './replica-removal.ts'
 import { ReplicaTable } from './replica-table.ts'
-import { snapshotObstacles } from './snapshot-obstacles.ts'
+import { findSnapshotOverlaps } from './snapshot-overlaps.ts'
 import { SpaceReclaimer } from './space-reclaimer.ts'
-import { Ticks } from './ticks.ts'
-import { Turns } from './turns.ts'
+import { Ticker } from './ticker.ts'
 
 export const raftStoreCheck = is.implementing('RaftStore', 'views', 'view')
-const guardCheck = is.implementing('ReplicaReadGuard', 'check', 'errorOf')
+const guardCheck = is.implementing('ReplicaReadGuard', 'check', 'toError')
 
 /**
  * Runs the replicas of one store on one event loop.
@@ -72,12 +72,12 @@ export class RaftStore {
   readonly clock: Clock
   readonly #options: RaftStoreOptions
   readonly #applyLoop: ApplyLoop
-  readonly #applyPace: ApplyPace
+  readonly #applyScheduler: ApplyScheduler
   readonly #compactor: LogCompactor
   readonly #purger: LogPurger
   readonly #space: SpaceReclaimer
-  readonly #snapshots: SnapshotExchange
-  readonly #lives: ReplicaLives
+  readonly #snapshots: SnapshotManager
+  readonly #lifecycle: ReplicaLifecycle
   readonly #observers = new RegionObservers()
   #readGuard: ReplicaReadGuard | undefined
   /**
@@ -89,12 +89,12 @@ export class RaftStore {
   readonly #merges: MergeDriver
   readonly #consistency: ConsistencyCheck
   readonly #writer: LogWriter
-  readonly #proposeWaits = new ProposeWaits()
+  readonly #proposeWaits = new ProposeWaitHistogram()
   readonly #hotReads = new HotReads()
   readonly #inbox: Inbox
-  readonly #turns: Turns
-  readonly #ticks: Ticks
-  readonly #surroundings: ReplicaSurroundings
+  readonly #poller: RaftPoller
+  readonly #ticks: Ticker
+  readonly #context: StoreContext
   #failure: Error | undefined
   #isClosed = false
   #closing: Promise<void> | undefined
@@ -111,18 +111,18 @@ export class RaftStore {
       storeId: options.storeId,
       replicas: this.replicas,
       limits: options.merge,
-      destroy: (replica) => this.#lives.destroy(replica),
+      destroy: (replica) => this.#lifecycle.destroy(replica),
     })
     const onFailed = (error: Error) => this.#fail(error)
     this.#space = new SpaceReclaimer(deps)
     this.#consistency = new ConsistencyCheck(
       { ...deps, replicas: this.replicas, onFailed },
-      { intervalMs: options.consistencyCheckMs },
+      { intervalMs: options.consistencyCheckIntervalMs },
     )
     const writer = new LogWriter(
       deps.logEngine,
       { poolSize: options.storeIoPoolSize },
-      { onWritten: () => this.#turns.schedule(), onFailed },
+      { onWritten: () => this.#poller.schedule(), onFailed },
     )
     this.#writer = writer
     this.#applyLoop = new ApplyLoop(
@@ -130,27 +130,27 @@ export class RaftStore {
         engine: deps.engine,
         confChanges: eraftConfChanges,
         onFailed,
-        reserveSplit: (created) => this.#lives.reserveSplit(created),
-        targetOf: (id) => this.#lives.mergeCandidate(id),
+        reserveSplit: (created) => this.#lifecycle.reserveSplit(created),
+        targetOf: (id) => this.#lifecycle.mergeCandidate(id),
         onDeleted: (region, keyCount) => this.#space.deleted(region, keyCount),
-        answersEarly: () => !this.#applyPace.hasReaders && (deps.mayAnswerEarly?.() ?? true),
+        shouldAckEarly: () => !this.#applyScheduler.hasReaders && (deps.canAckEarly?.() ?? true),
       },
       { maxBatchBytes: options.maxApplyBatchBytes },
     )
-    const soon = deps.schedule ?? queueMicrotask
-    const schedule = (run: () => void) => soon(() => this.#orFail(run))
-    this.#applyPace = new ApplyPace(
-      { clock: deps.clock, applyLoop: this.#applyLoop, schedule, isTurnScheduled: () => this.#turns.isScheduled },
+    const defer = deps.schedule ?? queueMicrotask
+    const schedule = (run: () => void) => defer(() => this.#runGuarded(run))
+    this.#applyScheduler = new ApplyScheduler(
+      { clock: deps.clock, applyLoop: this.#applyLoop, schedule, isPollScheduled: () => this.#poller.isScheduled },
       options,
     )
-    this.#compactor = new LogCompactor({ ...deps, onFailed }, { intervalMs: options.logCompactSyncMs })
-    const onHeldBack = (regions: readonly RegionId[]) => this.#collectLogs(regions)
-    this.#purger = new LogPurger({ ...deps, onHeldBack, onFailed }, { intervalMs: options.logPurgeMs })
-    this.#snapshots = new SnapshotExchange(
-      { ...deps, spool, obstaclesTo: (region) => snapshotObstacles(region, this.replicas), onFailed },
+    this.#compactor = new LogCompactor({ ...deps, onFailed }, { intervalMs: options.logCompactSyncIntervalMs })
+    const onCompactionNeeded = (regions: readonly RegionId[]) => this.#gcLogs(regions)
+    this.#purger = new LogPurger({ ...deps, onCompactionNeeded, onFailed }, { intervalMs: options.logPurgeIntervalMs })
+    this.#snapshots = new SnapshotManager(
+      { ...deps, spool, overlapsWith: (region) => findSnapshotOverlaps(region, this.replicas), onFailed },
       { chunkBytes: options.snapshotChunkBytes },
     )
-    this.#lives = new ReplicaLives(
+    this.#lifecycle = new ReplicaLifecycle(
       {
         ...deps,
         replicas: this.replicas,
@@ -162,8 +162,8 @@ export class RaftStore {
         storeId: options.storeId,
         isStopped: () => this.#isStopped,
         addReplica: (loaded, meta, isRestored = false) => this.#addReplica(loaded, meta, isRestored),
-        onGone: (replica) => {
-          this.#turns.forget(replica)
+        onRemoved: (replica) => {
+          this.#poller.forget(replica)
           this.#consistency.forget(replica.regionId)
         },
         observers: this.#observers,
@@ -174,19 +174,19 @@ export class RaftStore {
       storeId: options.storeId,
       transport: deps.transport,
       replicas: this.replicas,
-      lives: this.#lives,
+      lifecycle: this.#lifecycle,
       snapshots: this.#snapshots,
       isStopped: () => this.#isStopped,
     }
     this.#inbox = new Inbox(parts)
-    this.#turns = new Turns({
+    this.#poller = new RaftPoller({
       ...parts,
       inbox: this.#inbox,
       writer,
       applyLoop: this.#applyLoop,
       schedule,
       takeTicks: () => this.#ticks.take(),
-      onTurned: () => this.#applyPace.turned(),
+      onRoundEnd: () => this.#applyScheduler.onRoundEnd(),
     })
     const effects = new EntryEffects({
       ...parts,
@@ -196,13 +196,13 @@ export class RaftStore {
       observers: this.#observers,
       receive: (message) => this.receive(message),
     })
-    this.#surroundings = {
+    this.#context = {
       replicas: this.replicas,
       clock: deps.clock,
       random: deps.random,
       logEngine: deps.logEngine,
-      turns: this.#turns,
-      applyPace: this.#applyPace,
+      poller: this.#poller,
+      applyScheduler: this.#applyScheduler,
       observers: this.#observers,
       snapshots: this.#snapshots,
       proposeWaits: this.#proposeWaits,
@@ -212,11 +212,11 @@ export class RaftStore {
       },
       onFailed,
     }
-    this.#ticks = new Ticks(
+    this.#ticks = new Ticker(
       {
         ...parts,
         clock: deps.clock,
-        turns: this.#turns,
+        poller: this.#poller,
         merges: this.#merges,
       },
       options,
@@ -237,7 +237,7 @@ export class RaftStore {
     // A region that is still `applying` now has lost its snapshot.
     const records = await loadRegionRecords(deps.engine)
     const store = new RaftStore(deps, options, spool)
-    await store.#lives.load(records)
+    await store.#lifecycle.load(records)
     store.#ticks.start()
     store.#purger.start()
     return store
@@ -281,7 +281,7 @@ export class RaftStore {
   observe(observer: RegionObserver): () => void {
     checkArgument('observer', observer, regionObserverCheck)
     for (const { leadingTerm, region } of this.replicas.values()) {
-      if (leadingTerm !== undefined) observer.onBeginLeading?.(region, leadingTerm, false)
+      if (leadingTerm !== undefined) observer.onBecomeLeader?.(region, leadingTerm, false)
     }
     return this.#observers.add(observer)
   }
@@ -290,7 +290,7 @@ export class RaftStore {
    * Installs the guard that checks transactional follower reads of the regions that this store leads. Until then such
    * reads wait. Non-transactional reads need no guard.
    */
-  guardReads(guard: ReplicaReadGuard): void {
+  setReadGuard(guard: ReplicaReadGuard): void {
     checkArgument('guard', guard, guardCheck)
     this.#readGuard = guard
   }
@@ -301,8 +301,8 @@ export class RaftStore {
   }
 
   /** Number of consistency checks in which a local replica matched its leader. */
-  get agreedReplicaCount(): number {
-    return this.#consistency.agreedCount
+  get passedConsistencyCheckCount(): number {
+    return this.#consistency.passedCount
   }
 
   /**
@@ -346,7 +346,7 @@ export class RaftStore {
     checkArgument('message', message, is.anyObject)
     if (this.#isStopped) return
     this.#inbox.add(message)
-    this.#turns.schedule()
+    this.#poller.schedule()
   }
 
   /**
@@ -359,10 +359,10 @@ export class RaftStore {
     checkArgument('chunks', chunks, is.anyObject)
     const { regionId, to } = message
     const replica = this.replicas.get(regionId)
-    if (this.#isStopped) throw new SnapshotRefusedError(regionId, 'the store is stopped')
-    if (to.storeId !== this.storeId) throw new SnapshotRefusedError(regionId, `it is addressed to store ${to.storeId}`)
+    if (this.#isStopped) throw new SnapshotRejectedError(regionId, 'the store is stopped')
+    if (to.storeId !== this.storeId) throw new SnapshotRejectedError(regionId, `it is addressed to store ${to.storeId}`)
     if (replica?.meta.id !== to.id) {
-      throw new SnapshotRefusedError(regionId, `peer ${to.id} does not exist on this store`)
+      throw new SnapshotRejectedError(regionId, `peer ${to.id} does not exist on this store`)
     }
     await this.#snapshots.receive(message, chunks)
     this.receive(message)
@@ -375,8 +375,8 @@ export class RaftStore {
   reportUnreachable(storeId: StoreId): void {
     checkArgument('storeId', storeId, is.unsigned)
     if (this.#isStopped) return
-    this.#orFail(() => {
-      for (const replica of this.replicas.values()) replica.unreachable(storeId)
+    this.#runGuarded(() => {
+      for (const replica of this.replicas.values()) replica.reportUnreachable(storeId)
     })
   }
 
@@ -394,7 +394,7 @@ export class RaftStore {
   /** Destroys the local replica if `region`, as PD knows it, has a newer epoch and no longer contains the peer. */
   removeIfStale(region: Region): void {
     checkArgument('region', region, regionCheck)
-    if (!this.#isStopped) this.#lives.destroyIfStale(region)
+    if (!this.#isStopped) this.#lifecycle.destroyIfStale(region)
   }
 
   /** The error that stopped the store; `undefined` while it is running. */
@@ -407,22 +407,22 @@ export class RaftStore {
    * once the store is reachable. Otherwise leaders notice only with their next heartbeat, and a region loses its quorum
    * if another store fails before that.
    */
-  greetMembers(): void {
-    for (const replica of this.replicas.values()) if (!replica.isLeader) replica.members.greet()
+  broadcastWakeUp(): void {
+    for (const replica of this.replicas.values()) if (!replica.isLeader) replica.members.wakeUpLeader()
   }
 
   /** Transfers the leadership of every region that this store leads to other stores. The store keeps running. */
-  async handOverLeaders(timeoutMs: number): Promise<void> {
+  async evictLeaders(timeoutMs: number): Promise<void> {
     checkArgument('timeoutMs', timeoutMs, is.anyNumber)
-    return handOverLeaders(this, timeoutMs)
+    return evictLeaders(this, timeoutMs)
   }
 
   /**
    * Frees disk space: compacts Raft logs, and compacts the engine where the most keys were deleted. Call it
    * periodically while the disk is nearly full. Calls must not overlap.
    */
-  async relieveDisk(): Promise<void> {
-    this.#collectLogs([...this.replicas.values()].map(({ regionId }) => regionId))
+  async reclaimDiskSpace(): Promise<void> {
+    this.#gcLogs([...this.replicas.values()].map(({ regionId }) => regionId))
     await this.#purger.purge()
     if (!this.#isStopped) await this.#space.reclaim()
   }
@@ -439,7 +439,7 @@ export class RaftStore {
   async #close(): Promise<void> {
     this.#isClosed = true
     this.#ticks.close()
-    this.#applyPace.close()
+    this.#applyScheduler.close()
     this.#compactor.close()
     this.#purger.close()
     this.#stopReplicas()
@@ -456,8 +456,8 @@ export class RaftStore {
   }
 
   #stopReplicas(): void {
-    const refusal = new StoreStoppedError(this.storeId, this.#failure && { cause: this.#failure })
-    for (const replica of this.replicas.values()) replica.stop(refusal, 'failure')
+    const rejection = new StoreStoppedError(this.storeId, this.#failure && { cause: this.#failure })
+    for (const replica of this.replicas.values()) replica.stop(rejection, 'failure')
   }
 
   #fail(error: Error): void {
@@ -469,7 +469,7 @@ export class RaftStore {
   }
 
   /** For timers and callbacks, which have no caller that could handle an error. An exception stops the store, and not the whole process. */
-  #orFail(run: () => void): void {
+  #runGuarded(run: () => void): void {
     try {
       run()
     } catch (error) {
@@ -478,14 +478,14 @@ export class RaftStore {
   }
 
   #addReplica(loaded: LoadedReplica, meta: Peer, isRestored: boolean): Replica {
-    const replica = connectReplica(loaded, meta, isRestored, this.#surroundings, this.#options)
+    const replica = connectReplica(loaded, meta, isRestored, this.#context, this.#options)
     this.replicas.add(replica)
     return replica
   }
 
   /** Compacts all log entries that every replica has, ignoring the threshold. */
-  #collectLogs(regions: readonly RegionId[]): void {
+  #gcLogs(regions: readonly RegionId[]): void {
     if (this.#isStopped) return
-    for (const id of regions) this.replicas.get(id)?.collectLog({ ...this.#options.logGc, threshold: 1 })
+    for (const id of regions) this.replicas.get(id)?.gcLog({ ...this.#options.logGc, threshold: 1 })
   }
 }

@@ -1,4 +1,4 @@
-import type { AppliedWrite, Modify, Region, RegionObserver, WriteBeforeHandOver } from '@stratakv/core'
+import type { AppliedWrite, Modify, Region, RegionObserver, WriteBeforeHandover } from '@stratakv/core'
 import type { AppliedEntry, EngineStep } from '../apply/apply-entry.ts'
 import { logicalEndKey, logicalKey } from '../keys.ts'
 
@@ -6,7 +6,7 @@ import { logicalEndKey, logicalKey } from '../keys.ts'
 export class RegionObservers {
   /** Copy-on-write, so that observers can be added and removed during an iteration. */
   #observers: readonly RegionObserver[] = []
-  #hearsWrites = false
+  #observesWrites = false
 
   /** Returns a function that removes the observer. */
   add(observer: RegionObserver): () => void {
@@ -16,15 +16,15 @@ export class RegionObservers {
 
   #set(observers: readonly RegionObserver[]): void {
     this.#observers = observers
-    this.#hearsWrites = observers.some(({ onWrite }) => onWrite !== undefined)
+    this.#observesWrites = observers.some(({ onWrite }) => onWrite !== undefined)
   }
 
   /** True if an observer implements `onWrite`. */
-  get hearsWrites(): boolean {
-    return this.#hearsWrites
+  get observesWrites(): boolean {
+    return this.#observesWrites
   }
 
-  tell(call: (observer: RegionObserver) => void): void {
+  notify(call: (observer: RegionObserver) => void): void {
     for (const observer of this.#observers) call(observer)
   }
 
@@ -32,20 +32,20 @@ export class RegionObservers {
   applied(entry: AppliedEntry): void {
     if (entry.keysWritten === 0) return
     const { region, progress } = entry.after
-    const write: AppliedWrite = { ...progress.applied, changes: entry.steps.map(changeOf) }
-    this.tell((observer) => observer.onWrite?.(region, write))
+    const write: AppliedWrite = { ...progress.applied, changes: entry.steps.map(toLogicalChange) }
+    this.notify((observer) => observer.onWrite?.(region, write))
   }
 
   /** Resolves when all observers are ready for the handover; `undefined` if none implements the hook. */
-  beforeHandOver(region: Region, write: WriteBeforeHandOver): Promise<void> | undefined {
-    const asked = this.#observers.filter(({ beforeHandOver }) => beforeHandOver !== undefined)
-    if (asked.length === 0) return undefined
-    return Promise.all(asked.map(async (observer) => observer.beforeHandOver?.(region, write))).then(() => {})
+  beforeHandover(region: Region, write: WriteBeforeHandover): Promise<void> | undefined {
+    const participants = this.#observers.filter(({ beforeHandover }) => beforeHandover !== undefined)
+    if (participants.length === 0) return undefined
+    return Promise.all(participants.map(async (observer) => observer.beforeHandover?.(region, write))).then(() => {})
   }
 }
 
 /** Converts an engine mutation to one with logical keys. */
-function changeOf(step: EngineStep): Modify {
+function toLogicalChange(step: EngineStep): Modify {
   if (step.type === 'delete-range') {
     return { ...step, start: logicalKey(step.start), end: logicalEndKey(step.end) }
   }

@@ -7,7 +7,7 @@ import { type RaftStore, raftStoreCheck } from './raft-store.ts'
 /** A point-in-time copy of a replica's state, for diagnosing a region that makes no progress. */
 export interface ReplicaStatus extends ReplicaView {
   /** True while the region hibernates because it is idle. */
-  readonly isAsleep: boolean
+  readonly isHibernating: boolean
   /** The prepared merge into another region, if any. */
   readonly merging: MergeState | undefined
   readonly role: RaftRole
@@ -40,10 +40,10 @@ export function replicaStatus(store: RaftStore, regionId: RegionId): ReplicaStat
   const { replicas, clock } = store
   const replica = replicas.get(regionId)
   if (replica === undefined || !replica.hasData) return undefined
-  const { isAsleep, merging, hardState, progress, node, isLeader } = replica
+  const { isHibernating, merging, hardState, progress, node, isLeader } = replica
   const members = Array.from(isLeader ? node.progress : [], ([peerId, member]): MemberStatus => {
     const { isLearner, match, next, state, isPaused, pendingSnapshot, isRecentlyActive } = member
     return { peerId, isLearner, match, next, state, isPaused, pendingSnapshot, isRecentlyActive }
   })
-  return { ...replicaView(replica, clock.now()), isAsleep, merging, role: node.role, hardState, progress, members }
+  return { ...replicaView(replica, clock.now()), isHibernating, merging, role: node.role, hardState, progress, members }
 }

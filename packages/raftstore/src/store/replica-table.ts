@@ -1,5 +1,5 @@
 import { compareBytes, type Peer, type Region, type RegionEpoch, type RegionId } from '@stratakv/core'
-import { rangesMeet } from '../key-range.ts'
+import { rangesOverlap } from '../key-range.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import type { Replica } from '../replica/replica.ts'
 
@@ -79,8 +79,8 @@ export class ReplicaTable {
   }
 
   /** Occupants that overlap the given range, by ascending start key. The region `id` itself is excluded. */
-  occupantsOf({ id, startKey, endKey }: Pick<Region, 'startKey' | 'endKey'> & { readonly id?: RegionId }): Replica[] {
-    return this.#inOrder().filter(({ region }) => region.id !== id && rangesMeet(region, { startKey, endKey }))
+  overlapping({ id, startKey, endKey }: Pick<Region, 'startKey' | 'endKey'> & { readonly id?: RegionId }): Replica[] {
+    return this.#inOrder().filter(({ region }) => region.id !== id && rangesOverlap(region, { startKey, endKey }))
   }
 
   add(replica: Replica): void {
@@ -89,12 +89,12 @@ export class ReplicaTable {
   }
 
   /** Must be called when a replica's range or epoch has changed. */
-  moved(): void {
+  invalidateOrder(): void {
     this.#ordered = undefined
   }
 
   /** Replaces the replica with a tombstone. `peer` is the replica's own peer, if known. */
-  bury(peer: Peer | undefined, tombstone: Tombstone): void {
+  markTombstone(peer: Peer | undefined, tombstone: Tombstone): void {
     const { id } = tombstone.region
     this.#replicas.delete(id)
     this.#ordered = undefined

@@ -7,7 +7,7 @@ export interface SpaceReclaimerDeps {
 }
 
 /** Minimum time between two compactions of a region, however many keys are deleted. */
-const restMs = 60_000
+const cooldownMs = 60_000
 
 interface Garbage {
   region: Region
@@ -21,7 +21,7 @@ interface Garbage {
 export class SpaceReclaimer {
   readonly #deps: SpaceReclaimerDeps
   readonly #garbage = new Map<RegionId, Garbage>()
-  readonly #restsUntil = new Map<RegionId, Instant>()
+  readonly #cooldownUntil = new Map<RegionId, Instant>()
 
   constructor(deps: SpaceReclaimerDeps) {
     this.#deps = deps
@@ -43,13 +43,13 @@ export class SpaceReclaimer {
     if (engine.compactRange === undefined) return
     let worst: Garbage | undefined
     for (const garbage of this.#garbage.values()) {
-      if (clock.now() < (this.#restsUntil.get(garbage.region.id) ?? 0)) continue
+      if (clock.now() < (this.#cooldownUntil.get(garbage.region.id) ?? 0)) continue
       if (worst === undefined || garbage.keyCount > worst.keyCount) worst = garbage
     }
     if (worst === undefined) return
     const { id, startKey, endKey } = worst.region
     this.#garbage.delete(id)
-    this.#restsUntil.set(id, clock.now() + restMs)
+    this.#cooldownUntil.set(id, clock.now() + cooldownMs)
     for (const cf of ['default', 'write'] as const) await engine.compactRange(cf, dataKey(startKey), dataEndKey(endKey))
   }
 }

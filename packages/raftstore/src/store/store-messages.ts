@@ -1,5 +1,5 @@
 import { checkArgument, is, type StoreId, type Transport, type TransportReceiver } from '@stratakv/core'
-import { ForeignSenderError } from '../errors.ts'
+import { SenderMismatchError } from '../errors.ts'
 import type { PeerMessage, PeerTransport } from '../peer-message.ts'
 import { decodePeerMessage, encodePeerMessage } from '../wire/peer-message-record.ts'
 import type { RaftStore } from './raft-store.ts'
@@ -9,11 +9,11 @@ export interface StoreMessagesEvents {
    * Called when a message or snapshot from the store `from` is rejected. The sender is notified of a rejected snapshot,
    * and Raft retransmits messages.
    */
-  readonly onRefused?: (from: StoreId, error: Error) => void
+  readonly onRejected?: (from: StoreId, error: Error) => void
 }
 
 const transportCheck = is.implementing('Transport', 'start', 'send')
-const storeMessagesEventsCheck = is.having<StoreMessagesEvents>({ onRefused: is.optional(is.function) })
+const storeMessagesEventsCheck = is.having<StoreMessagesEvents>({ onRejected: is.optional(is.function) })
 
 /**
  * Sends and receives the messages of a store's replicas, as bytes over any {@link Transport}. The caller closes the transport.
@@ -36,26 +36,26 @@ export class StoreMessages implements PeerTransport {
 
   /** Starts the transport and delivers incoming messages to `store`. */
   deliverTo(store: RaftStore): void {
-    const guarded = (from: StoreId, bytes: Uint8Array): PeerMessage => {
+    const decodeChecked = (from: StoreId, bytes: Uint8Array): PeerMessage => {
       const message = decodePeerMessage(bytes)
       if (message.from.storeId !== from) {
-        throw new ForeignSenderError(from, message.from.storeId)
+        throw new SenderMismatchError(from, message.from.storeId)
       }
       return message
     }
     const receiver: TransportReceiver = {
       onMessage: (from, bytes) => {
         try {
-          store.receive(guarded(from, bytes))
+          store.receive(decodeChecked(from, bytes))
         } catch (error) {
-          this.#events.onRefused?.(from, error as Error)
+          this.#events.onRejected?.(from, error as Error)
         }
       },
       onSnapshot: async (from, header, chunks) => {
         try {
-          await store.receiveSnapshot(guarded(from, header), chunks)
+          await store.receiveSnapshot(decodeChecked(from, header), chunks)
         } catch (error) {
-          this.#events.onRefused?.(from, error as Error)
+          this.#events.onRejected?.(from, error as Error)
           throw error
         }
       },
@@ -68,10 +68,10 @@ export class StoreMessages implements PeerTransport {
     this.#transport.send(message.to.storeId, message.regionId, encodePeerMessage(message))
   }
 
-  sendSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>, done: (isTaken: boolean) => void): void {
+  sendSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>, done: (isAccepted: boolean) => void): void {
     const content = { open: () => chunks }
     this.#transport
       .sendSnapshot(message.to.storeId, message.regionId, encodePeerMessage(message), content)
-      .then((outcome) => done(outcome === 'taken'))
+      .then((outcome) => done(outcome === 'accepted'))
   }
 }

@@ -186,7 +186,9 @@ function fromChangePeer({ changeType, peer }: raftCmd.ChangePeerRequest): PeerCo
   for (const type of ['add-node', 'remove-node', 'add-learner-node'] as const) {
     if (changeTypes[type] === changeType && peer !== undefined) return { type, peer: peerFromMessage(peer) }
   }
-  throw new CommandRecordError(`invalid conf change of type ${changeType}${peer === undefined ? ' without a peer' : ''}`)
+  throw new CommandRecordError(
+    `invalid conf change of type ${changeType}${peer === undefined ? ' without a peer' : ''}`,
+  )
 }
 
 function fromSplit({ splitKey, newRegionId: regionId, newPeerIds: peerIds }: raftCmd.SplitRequest): SplitPart {

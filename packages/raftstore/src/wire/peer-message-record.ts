@@ -3,14 +3,14 @@ import { peerFromMessage, peerToMessage, regionFromMessage, regionToMessage } fr
 import { RegionEpoch } from '@stratakv/proto/metapb'
 import { ExtraMessage, ExtraMessageType, RaftMessage } from '@stratakv/proto/raft-serverpb'
 import { messageFromRecord, messageToRecord } from '@stratakv/raft/wire'
-import type { PeerExtra, PeerMessage } from '../peer-message.ts'
+import type { ExtraMessageKind, PeerMessage } from '../peer-message.ts'
 
-const extraTypes: Readonly<Record<PeerExtra, ExtraMessageType>> = {
+const extraTypes: Readonly<Record<ExtraMessageKind, ExtraMessageType>> = {
   'wake-up': ExtraMessageType.MsgRegionWakeUp,
   'hibernate-request': ExtraMessageType.MsgHibernateRequest,
   'hibernate-response': ExtraMessageType.MsgHibernateResponse,
 }
-const extraOf = new Map(Object.entries(extraTypes).map(([extra, number]) => [number, extra as PeerExtra]))
+const extraOf = new Map(Object.entries(extraTypes).map(([extra, number]) => [number, extra as ExtraMessageKind]))
 
 /** A message from another store cannot be decoded. It is dropped, and Raft retransmits. */
 export class PeerMessageError extends StrataError {
@@ -66,7 +66,8 @@ function peerMessageOf(record: RaftMessage): PeerMessage {
     extraMsg,
   } = record
   if (regionId === 0) throw new PeerMessageError('the region id is missing')
-  if (fromPeer === undefined || toPeer === undefined) throw new PeerMessageError('the sender or the receiver is missing')
+  if (fromPeer === undefined || toPeer === undefined)
+    throw new PeerMessageError('the sender or the receiver is missing')
   if (message === undefined) throw new PeerMessageError('the message body is missing')
   return {
     regionId,
@@ -81,7 +82,7 @@ function peerMessageOf(record: RaftMessage): PeerMessage {
   }
 }
 
-function checkedExtra({ type }: ExtraMessage): PeerExtra {
+function checkedExtra({ type }: ExtraMessage): ExtraMessageKind {
   const extra = extraOf.get(type)
   if (extra === undefined) throw new PeerMessageError(`unsupported ExtraMessage type ${type}`)
   return extra

@@ -1,6 +1,6 @@
 import type { KeyChange, Modify, RegionEpoch } from '@stratakv/core'
 import { encodeWith } from '@stratakv/proto'
-import { maxEntryHeadBytes } from '@stratakv/raft/wire'
+import { maxEntryHeaderBytes } from '@stratakv/raft/wire'
 import type { RegionCommand } from '../command/region-command.ts'
 
 /** Tags of raft_cmdpb and metapb: the field number times 8, plus the wire type. Each is a single byte. */
@@ -14,11 +14,11 @@ const tags = {
 
 const cmdTypes = { put: 3, delete: 4 } as const
 
-const entryHeadRoom = new Uint8Array(maxEntryHeadBytes)
+const entryHeadPadding = new Uint8Array(maxEntryHeaderBytes)
 
 /** A command together with its encoding. */
 export interface EncodedCommand {
-  /** The bytes before this view are reserved for `putEntryHead`, which turns it into a log record in place. */
+  /** The bytes before this view are reserved for `putEntryHeader`, which turns it into a log record in place. */
   readonly data: Uint8Array
   /** The same command, with keys and values that are views of `data`, so the caller may reuse the original buffers. */
   readonly command: RegionCommand
@@ -33,19 +33,19 @@ export function encodeWrite(epoch: RegionEpoch, changes: readonly Modify[]): Enc
   if (!changes.every(isKeyChange)) return undefined
   // The number of bytes after each key and value. The writer works backwards, so absolute offsets are known only at
   // the end.
-  const behindKeys: number[] = []
-  const behindValues: number[] = []
+  const keyOffsetsFromEnd: number[] = []
+  const valueOffsetsFromEnd: number[] = []
   let dataBytes = 0
   const encoded = encodeWith((writer) => {
     for (let at = changes.length - 1; at >= 0; at--) {
       const change = changes[at]!
       const end = writer.size
       if (change.type === 'put' && change.value.length > 0) {
-        behindValues[at] = writer.size
+        valueOffsetsFromEnd[at] = writer.size
         writer.bytes(change.value)
         writer.tag1(tags.put.value)
       }
-      behindKeys[at] = writer.size
+      keyOffsetsFromEnd[at] = writer.size
       writer.bytes(change.key)
       writer.tag1(tags.put.key)
       writer.string(change.cf)
@@ -71,17 +71,17 @@ export function encodeWrite(epoch: RegionEpoch, changes: readonly Modify[]): Enc
     writer.length(end)
     writer.tag1(tags.request.header)
     dataBytes = writer.size
-    writer.bytes(entryHeadRoom)
+    writer.bytes(entryHeadPadding)
   }, undefined)
   const data = encoded.subarray(encoded.length - dataBytes)
-  const view = ({ length }: Uint8Array, behind: number) =>
-    new Uint8Array(data.buffer, data.byteOffset + data.length - behind - length, length)
+  const view = ({ length }: Uint8Array, offsetFromEnd: number) =>
+    new Uint8Array(data.buffer, data.byteOffset + data.length - offsetFromEnd - length, length)
   const own = changes.map((change, at): KeyChange => {
     const { cf } = change
-    const key = view(change.key, behindKeys[at]!)
+    const key = view(change.key, keyOffsetsFromEnd[at]!)
     return change.type === 'delete'
       ? { type: 'delete', cf, key }
-      : { type: 'put', cf, key, value: view(change.value, behindValues[at] ?? 0) }
+      : { type: 'put', cf, key, value: view(change.value, valueOffsetsFromEnd[at] ?? 0) }
   })
   return { data, command: { epoch, body: { type: 'write', changes: own } } }
 }

@@ -1,6 +1,6 @@
-import { below, compareBytes, type Peer, type SeededRandom, type StoreId } from '@stratakv/core'
+import { compareBytes, type Peer, randomBelow, type SeededRandom, type StoreId } from '@stratakv/core'
 import { isJointRegion } from '../../src/apply/change-peers.ts'
-import { areNeighbours } from '../../src/apply/merge-region.ts'
+import { areAdjacent } from '../../src/apply/merge-region.ts'
 import type { CommandBody, PeerConfChange } from '../../src/index.ts'
 import type { Replica } from '../../src/replica/replica.ts'
 import { baseTickMs, electionTicks, type SimulatedCluster } from './simulated-cluster.ts'
@@ -24,10 +24,10 @@ export class ClusterChaos {
   }
 
   #below(bound: number): number {
-    return below(this.#random, bound)
+    return randomBelow(this.#random, bound)
   }
 
-  #one<T>(items: readonly T[]): T {
+  #pick<T>(items: readonly T[]): T {
     return items[this.#below(items.length)]!
   }
 
@@ -37,7 +37,7 @@ export class ClusterChaos {
 
   async round(): Promise<void> {
     const cluster = this.#cluster
-    const victim = this.#one(this.#storeIds)
+    const victim = this.#pick(this.#storeIds)
     const others = this.#storeIds.filter((id) => id !== victim)
     switch (this.#below(12)) {
       case 0:
@@ -56,8 +56,8 @@ export class ClusterChaos {
         break
       case 4:
         this.#count('bad network')
-        cluster.network.dropping = this.#below(30) / 100
-        cluster.network.doubling = this.#below(30) / 100
+        cluster.network.dropRate = this.#below(30) / 100
+        cluster.network.duplicateRate = this.#below(30) / 100
         break
       case 5:
         this.#count('slow disk')
@@ -68,15 +68,15 @@ export class ClusterChaos {
         if (this.#storeIds.length === 3) for (let more = this.#below(3); more > 0; more--) this.#command()
     }
     await cluster.clock.advance(this.#below(electionMs))
-    if (this.#below(3) === 0) await this.mend()
+    if (this.#below(3) === 0) await this.heal()
   }
 
   /** Repairs the network and the disks, and starts the stores that have crashed. */
-  async mend(): Promise<void> {
+  async heal(): Promise<void> {
     const { network } = this.#cluster
     network.heal()
-    network.dropping = 0
-    network.doubling = 0
+    network.dropRate = 0
+    network.duplicateRate = 0
     for (const id of this.#storeIds) if (this.#cluster.store(id) === undefined) await this.#cluster.startStore(id)
     for (const { engines } of this.#cluster.stores) engines.logDisk.latencyMs = 1
     await this.#cluster.clock.advance(this.#below(electionMs))
@@ -88,7 +88,7 @@ export class ClusterChaos {
     if (stores.length === 0) return
     const leaders = stores.flatMap(({ store }) => [...store.replicas.values()].filter(({ isLeader }) => isLeader))
     if (leaders.length === 0) return
-    const leader = this.#one(leaders)
+    const leader = this.#pick(leaders)
     const { region } = leader
     const propose = (body: CommandBody) => {
       this.#count(body.type === 'change-peers' ? `change ${body.changes.length} peers` : body.type)
@@ -99,11 +99,11 @@ export class ClusterChaos {
       return
     }
     // With three stores no peer can move, so regions are split and merged more often.
-    const kind = this.#storeIds.length > 3 ? this.#below(8) : this.#one([0, 1, 1, 5, 5, 5])
+    const kind = this.#storeIds.length > 3 ? this.#below(8) : this.#pick([0, 1, 1, 5, 5, 5])
     const voters = region.peers.filter(({ role }) => role === 'voter')
     if (kind === 0) {
       this.#count('transfer')
-      leader.transferLeader(this.#one(voters).id).catch(() => {})
+      leader.transferLeader(this.#pick(voters).id).catch(() => {})
     } else if (kind === 1) {
       const splitKey = Uint8Array.of(0x61 + this.#below(8))
       const peerIds = region.peers.map(() => this.#nextId++)
@@ -121,9 +121,9 @@ export class ClusterChaos {
     const leader = cluster.leaderOf(region.id)
     if (leader === undefined) return
     const { store } = leader.store
-    const neighbours = [...store.replicas.values()].filter((replica) => areNeighbours(replica.region, region))
-    if (neighbours.length === 0) return
-    const target = this.#one(neighbours)
+    const neighbors = [...store.replicas.values()].filter((replica) => areAdjacent(replica.region, region))
+    if (neighbors.length === 0) return
+    const target = this.#pick(neighbors)
     this.#count('merge')
     const merge = () =>
       store.mergeInto(region.id, target.region).then(
@@ -143,13 +143,13 @@ export class ClusterChaos {
     // At the same time something else may change the target.
     if (this.#below(4) > 0) return
     this.#count('merge disturbed')
-    const of = cluster.leaderOf(target.regionId)?.replica
-    if (of === undefined) return
-    const peerIds = of.region.peers.map(() => this.#nextId++)
+    const targetLeader = cluster.leaderOf(target.regionId)?.replica
+    if (targetLeader === undefined) return
+    const peerIds = targetLeader.region.peers.map(() => this.#nextId++)
     const parts = [{ splitKey: Uint8Array.of(0x61 + this.#below(8), 1), regionId: this.#nextId++, peerIds }]
-    of.propose({ epoch: of.region.epoch, body: { type: 'split', parts, rightDerive: this.#below(2) === 0 } }).catch(
-      () => {},
-    )
+    targetLeader
+      .propose({ epoch: targetLeader.region.epoch, body: { type: 'split', parts, rightDerive: this.#below(2) === 0 } })
+      .catch(() => {})
   }
 
   #peerChanges(peers: readonly Peer[], leader: Peer): PeerConfChange[] | undefined {
@@ -158,18 +158,18 @@ export class ClusterChaos {
     const voters = peers.filter(({ role }) => role === 'voter')
     const add = (): PeerConfChange => ({
       type: 'add-learner-node',
-      peer: { id: this.#nextId++, storeId: this.#one(free), role: 'learner' },
+      peer: { id: this.#nextId++, storeId: this.#pick(free), role: 'learner' },
     })
-    const promote = (): PeerConfChange => ({ type: 'add-node', peer: { ...this.#one(learners), role: 'voter' } })
+    const promote = (): PeerConfChange => ({ type: 'add-node', peer: { ...this.#pick(learners), role: 'voter' } })
     const demotable = voters.filter(({ id }) => id !== leader.id)
     if (learners.length > 0 && demotable.length > 1 && this.#below(2) === 0) {
-      return [promote(), { type: 'add-learner-node', peer: { ...this.#one(demotable), role: 'learner' } }]
+      return [promote(), { type: 'add-learner-node', peer: { ...this.#pick(demotable), role: 'learner' } }]
     }
     if (learners.length > 0 && this.#below(2) === 0) return [promote()]
-    if (learners.length > 0) return [{ type: 'remove-node', peer: this.#one(learners) }]
+    if (learners.length > 0) return [{ type: 'remove-node', peer: this.#pick(learners) }]
     if (free.length > 0 && this.#below(2) === 0) return [add()]
     // Keep at least three voters, so that one can always be down.
-    if (demotable.length > 2) return [{ type: 'remove-node', peer: this.#one(demotable) }]
+    if (demotable.length > 2) return [{ type: 'remove-node', peer: this.#pick(demotable) }]
     return undefined
   }
 

@@ -9,7 +9,7 @@ const intervalMs = 500
 async function startChecked(): Promise<SimulatedCluster> {
   const cluster = await SimulatedCluster.start(seededRandom(1), {
     storeCount: 3,
-    options: { consistencyCheckMs: intervalMs },
+    options: { consistencyCheckIntervalMs: intervalMs },
   })
   await cluster.clock.advance(3000)
   return cluster
@@ -31,7 +31,7 @@ describe('the replicas of a region', () => {
     await cluster.clock.advance(2 * intervalMs)
     for (const { store } of cluster.stores) {
       expect(store.failure).toBeUndefined()
-      expect(store.agreedReplicaCount).toBeGreaterThan(10)
+      expect(store.passedConsistencyCheckCount).toBeGreaterThan(10)
     }
     await cluster.close()
   })
@@ -68,7 +68,7 @@ describe('the replicas of a region', () => {
     expect(cluster.network.snapshotCount).toBeGreaterThan(0)
     const { store } = cluster.store(away)!
     expect(store.failure).toBeUndefined()
-    expect(store.agreedReplicaCount).toBeGreaterThan(2)
+    expect(store.passedConsistencyCheckCount).toBeGreaterThan(2)
     await cluster.close()
   })
 })

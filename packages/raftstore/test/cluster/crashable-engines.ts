@@ -1,10 +1,10 @@
 import {
-  below,
   type Clock,
   type KeyChange,
   type KvEngine,
   type RaftLogChange,
   type RaftLogEngine,
+  randomBelow,
   type SeededRandom,
 } from '@stratakv/core'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
@@ -81,7 +81,7 @@ export async function crashableEngines(
       await logDisk.cut()
       await kvDisk.cut()
       // The operating system may have written some of the changes that were not synced, in order.
-      await makeDurable(below(random, unsynced.length + 1))()
+      await makeDurable(randomBelow(random, unsynced.length + 1))()
       return stored
     },
   }

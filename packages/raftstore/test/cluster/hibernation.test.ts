@@ -8,18 +8,19 @@ const regionId = 1
 const put = { type: 'put', cf: 'default', key: Uint8Array.of(0x61), value: Uint8Array.of(1) } as const
 
 /** Three stores whose region is hibernating. */
-async function startAsleep() {
-  const options = { hibernation: { isOn: true, staleCheckTicks } }
+async function startHibernating() {
+  const options = { hibernation: { isEnabled: true, staleCheckTicks } }
   const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3, options })
   await cluster.clock.advance(electionMs)
   await write(cluster)
   await cluster.clock.advance(2 * electionMs)
-  expect(sleepers(cluster)).toBe(3)
+  expect(hibernatingCount(cluster)).toBe(3)
   return cluster
 }
 
 const peersOf = (cluster: SimulatedCluster) => cluster.stores.map(({ store }) => store.replicas.get(regionId)!)
-const sleepers = (cluster: SimulatedCluster) => peersOf(cluster).filter(({ isAsleep }) => isAsleep).length
+const hibernatingCount = (cluster: SimulatedCluster) =>
+  peersOf(cluster).filter(({ isHibernating }) => isHibernating).length
 
 async function write(cluster: SimulatedCluster): Promise<void> {
   const { store } = cluster.leaderOf(regionId)!
@@ -28,7 +29,7 @@ async function write(cluster: SimulatedCluster): Promise<void> {
 
 describe('an idle region', () => {
   it('sends no messages except for the periodic stale check', async () => {
-    const cluster = await startAsleep()
+    const cluster = await startHibernating()
     const { sentCount } = cluster.network
     await cluster.clock.advance((staleCheckTicks * baseTickMs) / 2)
     expect(cluster.network.sentCount).toBe(sentCount)
@@ -40,18 +41,18 @@ describe('an idle region', () => {
   })
 
   it('accepts a write immediately, and hibernates again', async () => {
-    const cluster = await startAsleep()
+    const cluster = await startHibernating()
     const { term } = cluster.leaderOf(regionId)!.replica
     await write(cluster)
-    expect(sleepers(cluster)).toBe(0)
+    expect(hibernatingCount(cluster)).toBe(0)
     await cluster.clock.advance(2 * electionMs)
-    expect(sleepers(cluster)).toBe(3)
+    expect(hibernatingCount(cluster)).toBe(3)
     expect(cluster.leaderOf(regionId)!.replica.term).toBe(term)
     await cluster.close()
   })
 
   it('keeps its leader on a network that is slower than the heartbeats', async () => {
-    const cluster = await startAsleep()
+    const cluster = await startHibernating()
     // A response takes up to two ticks, but messages of different ticks stay in order.
     cluster.network.latencyMs = 0.3 * baseTickMs
     const { term } = cluster.leaderOf(regionId)!.replica
@@ -64,18 +65,18 @@ describe('an idle region', () => {
   })
 
   it('uses ReadIndex for a read, because its lease has expired', async () => {
-    const cluster = await startAsleep()
+    const cluster = await startHibernating()
     const { store, replica } = cluster.leaderOf(regionId)!
-    expect(replica.reads.isLocal(cluster.clock.now())).toBe(false)
+    expect(replica.reads.canReadLocally(cluster.clock.now())).toBe(false)
     const snapshot = await cluster.clock.settle(Promise.resolve(store.kv.snapshot({ regionId })), 5_000)
     expect(await snapshot.get('default', put.key)).toEqual(put.value)
     snapshot.release()
-    expect(replica.isAsleep).toBe(false)
+    expect(replica.isHibernating).toBe(false)
     await cluster.close()
   })
 
   it('serves no read from a hibernating leader on the minority side of a partition', async () => {
-    const cluster = await startAsleep()
+    const cluster = await startHibernating()
     const { store: old } = cluster.leaderOf(regionId)!
     const others = cluster.stores.filter(({ id }) => id !== old.id)
     const ids = others.map(({ id }) => id)
@@ -94,12 +95,12 @@ describe('an idle region', () => {
 
   it.each([1, 2])(
     'elects a new leader quickly when the old one is down and %i of its stores receive a request',
-    async (askedCount) => {
-      const cluster = await startAsleep()
+    async (requestCount) => {
+      const cluster = await startHibernating()
       await cluster.crashStore(cluster.leaderOf(regionId)!.store.id)
       await cluster.clock.advance(2 * electionMs)
-      expect(sleepers(cluster)).toBe(2)
-      for (const { kv } of cluster.stores.slice(0, askedCount)) {
+      expect(hibernatingCount(cluster)).toBe(2)
+      for (const { kv } of cluster.stores.slice(0, requestCount)) {
         expect(() => kv.snapshot({ regionId })).toThrow(NotLeaderError)
       }
       await cluster.clock.advance(3 * electionMs)
@@ -109,7 +110,7 @@ describe('an idle region', () => {
   )
 
   it('elects a new leader when the store of the old one is reported unreachable', async () => {
-    const cluster = await startAsleep()
+    const cluster = await startHibernating()
     const { id } = cluster.leaderOf(regionId)!.store
     await cluster.crashStore(id)
     for (const { store } of cluster.stores) store.reportUnreachable(id)
@@ -119,7 +120,7 @@ describe('an idle region', () => {
   })
 
   it('does not wait for another election timeout when its leader has been down for longer', async () => {
-    const cluster = await startAsleep()
+    const cluster = await startHibernating()
     const { id } = cluster.leaderOf(regionId)!.store
     await cluster.crashStore(id)
     await cluster.clock.advance(electionMs)
@@ -131,7 +132,7 @@ describe('an idle region', () => {
   })
 
   it('eventually elects a new leader even without requests', async () => {
-    const cluster = await startAsleep()
+    const cluster = await startHibernating()
     await cluster.crashStore(cluster.leaderOf(regionId)!.store.id)
     await cluster.clock.advance(2 * staleCheckTicks * baseTickMs + 3 * electionMs)
     await write(cluster)
@@ -139,7 +140,7 @@ describe('an idle region', () => {
   })
 
   it('keeps its leader when a follower restarts', async () => {
-    const cluster = await startAsleep()
+    const cluster = await startHibernating()
     const { store, replica } = cluster.leaderOf(regionId)!
     const { term } = replica
     const other = cluster.stores.find(({ id }) => id !== store.id)!.id
@@ -148,17 +149,17 @@ describe('an idle region', () => {
     await cluster.clock.advance(4 * electionMs)
     expect(replica.isLeader).toBe(true)
     expect(replica.term).toBe(term)
-    expect(sleepers(cluster)).toBe(3)
+    expect(hibernatingCount(cluster)).toBe(3)
     await cluster.close()
   })
 
   it('does not hibernate while a peer is down', async () => {
-    const cluster = await startAsleep()
+    const cluster = await startHibernating()
     const { store } = cluster.leaderOf(regionId)!
     await cluster.crashStore(cluster.stores.find(({ id }) => id !== store.id)!.id)
     await write(cluster)
     await cluster.clock.advance(4 * electionMs)
-    expect(cluster.leaderOf(regionId)!.replica.isAsleep).toBe(false)
+    expect(cluster.leaderOf(regionId)!.replica.isHibernating).toBe(false)
     await cluster.close()
   })
 })

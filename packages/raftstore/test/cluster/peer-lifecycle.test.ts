@@ -1,10 +1,10 @@
 import { type Peer, RegionNotFoundError } from '@stratakv/core'
 import { newMessage } from '@stratakv/raft'
 import { describe, expect, it } from 'vitest'
-import { StalePeers } from '../../src/agent/stale-peers.ts'
 import { applyStateKey, regionStateKey } from '../../src/keys.ts'
-import { stamped } from '../../src/replica/outgoing-message.ts'
+import { toPeerMessage } from '../../src/replica/outgoing-message.ts'
 import { decodeApplyState, decodeRegionRecord, encodeRaftState, raftStateKey } from '../../src/state-records.ts'
+import { StalePeerChecker } from '../../src/worker/stale-peer-checker.ts'
 import { electionMs, learner, Scenario } from './scenario.ts'
 
 /** Log GC would turn the appends that these tests wait for into snapshots. */
@@ -21,7 +21,7 @@ async function destroyOn4(s: Scenario, peer: Peer, regionId = 1) {
 }
 
 /** Store 4 has the key `x` in region 2, and no replica of region 1. */
-async function startWithNeighbour() {
+async function startWithNeighbor() {
   const s = await Scenario.start({ options })
   await s.put('x')
   await s.split()
@@ -65,7 +65,7 @@ describe('a restart', () => {
   })
 
   it('keeps the data of other regions, and the term of a new peer, where a tombstone is', async () => {
-    const s = await startWithNeighbour()
+    const s = await startWithNeighbor()
     s.holdSnapshots(4, 1)
     await s.add(learner(104))
     await s.run()
@@ -84,7 +84,11 @@ describe('a restart', () => {
     s.isolate(3)
     await s.restart(3)
     const { term, meta } = s.replica(3)!
-    const vote = stamped(newMessage('vote', 103, 102, term + 1, { index: 99, logTerm: term }), s.replica(2)!, meta)
+    const vote = toPeerMessage(
+      newMessage('vote', 103, 102, term + 1, { index: 99, logTerm: term }),
+      s.replica(2)!,
+      meta,
+    )
     for (const expected of [term, term + 1]) {
       s.on(3).store.receive(vote)
       await s.run()
@@ -105,7 +109,7 @@ describe('an uninitialized peer that has received a message from a leader', () =
     await s.run(20)
     await s.restart(4)
     s.on(4).store.receive(
-      stamped(newMessage('vote', 104, 102, term + 1, { index: 99, logTerm: term }), s.replica(2)!, meta),
+      toPeerMessage(newMessage('vote', 104, 102, term + 1, { index: 99, logTerm: term }), s.replica(2)!, meta),
     )
     await s.run(20)
     expect(s.replica(4)!.term).toBe(term)
@@ -138,7 +142,7 @@ describe('the vote of an uninitialized peer', () => {
     const requestVote = async (id: number, candidateId: number) => {
       const vote = newMessage('vote', id, candidateId, term + 1, { index: 99, logTerm: term })
       for (let attempt = 0; attempt < 3; attempt++) {
-        s.on(4).store.receive(stamped(vote, s.replica(candidateId - 200, 2)!, { id, storeId: 4, role: 'voter' }))
+        s.on(4).store.receive(toPeerMessage(vote, s.replica(candidateId - 200, 2)!, { id, storeId: 4, role: 'voter' }))
         await s.run()
       }
     }
@@ -239,7 +243,8 @@ describe('a snapshot', () => {
       const s = await Scenario.start({ options, storeCount: 3 })
       const old = s.leader()
       s.isolate(1)
-      for (let at = 0; at < count; at++) old.suggest({ epoch: old.region.epoch, body: { type: 'write', changes: [] } })
+      for (let at = 0; at < count; at++)
+        old.proposeOrForward({ epoch: old.region.epoch, body: { type: 'write', changes: [] } })
       await s.run(2 * electionMs)
       await s.put('a')
       await s.compact()
@@ -316,7 +321,7 @@ describe('a split that is applied after messages have created the new peer', () 
     await s.until(() => s.replica(4, 2)!.isInitialized)
     const { term, meta } = s.replica(4, 2)!
     s.on(4).store.receive(
-      stamped(newMessage('vote', 204, 202, term + 1, { index: 99, logTerm: term }), s.replica(2, 2)!, meta),
+      toPeerMessage(newMessage('vote', 204, 202, term + 1, { index: 99, logTerm: term }), s.replica(2, 2)!, meta),
     )
     await s.run(20)
     expect(s.replica(4, 2)!.term).toBe(term)
@@ -384,10 +389,10 @@ describe('a removed peer', () => {
     await s.remove(learner(104))
     const replica = s.replica(4)!
     // The new term is not persisted yet when the peer is destroyed.
-    replica.step(stamped(newMessage('heartbeat', 104, 101, 99), s.leader(), replica.meta))
+    replica.step(toPeerMessage(newMessage('heartbeat', 104, 101, 99), s.leader(), replica.meta))
     s.on(4).store.removeIfStale(s.leader().region)
     await s.run()
-    replica.snapshotSent(101, false)
+    replica.reportSnapshot(101, false)
     await s.run()
     expect(s.on(4).engines.logEngine.regions()).toEqual([])
     await expect(
@@ -403,7 +408,7 @@ describe('a removed peer', () => {
     await s.remove(learner(103, 3))
     expect(s.replica(3)!.meta.role).toBe('voter')
     s.on(3).store.receive({
-      ...stamped(newMessage('heartbeat', 103, 101, 0), s.leader(), learner(103, 3)),
+      ...toPeerMessage(newMessage('heartbeat', 103, 101, 0), s.leader(), learner(103, 3)),
       isTombstone: true,
     })
     await s.run()
@@ -413,14 +418,14 @@ describe('a removed peer', () => {
 
   async function checkStalePeers(s: Scenario, maxLeaderMissingMs: number) {
     const placementDriver = { regionById: async () => undefined }
-    const stalePeers = new StalePeers(
+    const stalePeers = new StalePeerChecker(
       {
         store: s.on(4).store,
         placementDriver,
         clock: s.cluster.clock,
         onError: (error) => expect.unreachable(error.message),
       },
-      { checkMs: electionMs, maxLeaderMissingMs },
+      { checkIntervalMs: electionMs, maxLeaderMissingMs },
     )
     expect(s.replica(4)).toBeDefined()
     s.heal()
@@ -467,8 +472,8 @@ describe('a removed peer', () => {
     await s.run()
     await s.merge()
     await s.run()
-    await s.cluster.startStore(4, { merge: { checkMs: 1e9, maxLogGap: 10, maxEntryBytes: 65_536 } })
-    s.replica(4)!.members.ask()
+    await s.cluster.startStore(4, { merge: { checkIntervalMs: 1e9, maxLogGap: 10, maxEntryBytes: 65_536 } })
+    s.replica(4)!.members.wakeUpAll()
     const held = s.holdSnapshots(4, 2)
     await s.add(learner(204), 2)
     await s.until(() => held.messages.length > 0)

@@ -1,8 +1,8 @@
 import type { PeerChange, PlacementDriver, RegionHeartbeat, RegionOperator } from '@stratakv/core'
 import { newMessage } from '@stratakv/raft'
 import { describe, expect, it } from 'vitest'
-import { type CommandBody, type PeerMessage, RegionAgent } from '../../src/index.ts'
-import { stamped } from '../../src/replica/outgoing-message.ts'
+import { type CommandBody, PdWorker, type PeerMessage } from '../../src/index.ts'
+import { toPeerMessage } from '../../src/replica/outgoing-message.ts'
 import { encodeCommand } from '../../src/wire/command-record.ts'
 import { electionMs, learner, Scenario, text } from './scenario.ts'
 
@@ -58,7 +58,7 @@ describe('an invalid command', () => {
     const valid = encodeCommand({ epoch: region.epoch, body: split({}) as CommandBody })
     for (const data of [text('garbage'), valid]) {
       const entries = [{ type: 'normal', term: 0, index: 0, data, context: text('') } as const]
-      s.on(1).store.receive(stamped(newMessage('propose', 101, 102, 0, { entries }), s.replica(2)!, meta))
+      s.on(1).store.receive(toPeerMessage(newMessage('propose', 101, 102, 0, { entries }), s.replica(2)!, meta))
     }
     await s.run(50)
     expect(node.lastIndex).toBe(lastIndex)
@@ -76,20 +76,20 @@ function connectPd(s: Scenario) {
       return { report: async (heartbeat: RegionHeartbeat) => heartbeats.push(heartbeat), close() {} }
     },
   } as unknown as PlacementDriver
-  new RegionAgent(
+  new PdWorker(
     { store: s.on(1).store, placementDriver, clock: s.cluster.clock },
     {
-      heartbeatMs: far,
-      peerDownMs: far,
-      splitCheckMs: far,
+      heartbeatIntervalMs: far,
+      maxPeerDownMs: far,
+      splitCheckIntervalMs: far,
       splitCheckDiffBytes: far,
-      stalePeers: { checkMs: far, maxLeaderMissingMs: far },
+      stalePeers: { checkIntervalMs: far, maxLeaderMissingMs: far },
       split: { splitBytes: far, maxBytes: far, splitKeys: far, maxKeys: far, maxSplitKeyCount: 1 },
     },
   )
   async function isApplied(...changes: PeerChange[]): Promise<boolean> {
     const { region, meta } = s.leader()
-    send({ regionId: 1, epoch: region.epoch, targetPeer: meta, order: { type: 'change-peers', changes } })
+    send({ regionId: 1, epoch: region.epoch, targetPeer: meta, step: { type: 'change-peers', changes } })
     await s.run()
     return s.replica(1)?.region.epoch.confVer !== region.epoch.confVer
   }
@@ -114,9 +114,9 @@ describe('a conf change', () => {
   })
 
   it('wakes a hibernated region to find the responsive voters', async () => {
-    const s = await Scenario.start({ options: { hibernation: { isOn: true, staleCheckTicks: far } } })
+    const s = await Scenario.start({ options: { hibernation: { isEnabled: true, staleCheckTicks: far } } })
     await s.run(10 * electionMs)
-    expect(s.leader().isAsleep).toBe(true)
+    expect(s.leader().isHibernating).toBe(true)
     expect(await connectPd(s).isApplied({ type: 'remove', peer: voter(2) })).toBe(true)
     await s.end()
   })
@@ -184,7 +184,7 @@ describe('a merge', () => {
     const leader = s.leader()
     const { persisted } = leader.node.status
     s.on(1).engines.logDisk.latencyMs = 600
-    leader.suggest({ epoch: leader.region.epoch, body: { type: 'write', changes: [] } })
+    leader.proposeOrForward({ epoch: leader.region.epoch, body: { type: 'write', changes: [] } })
     await s.until(() => leader.members.othersProgress.every(({ committed }) => committed > persisted))
     s.on(1)
       .store.mergeInto(1, s.leader(2).region)

@@ -1,4 +1,4 @@
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { ClusterChaos } from './cluster-chaos.ts'
@@ -14,23 +14,23 @@ const keys = ['a', 'c', 'e', 'g', 'i'].map((key) => new TextEncoder().encode(key
 describe('clusters under random faults', () => {
   it('lose no writes, serve no stale reads, and converge', { tags: 'long' }, async () => {
     await forSeeds(seedCount, async (_seed, random) => {
-      const dice = random.fork('options')
+      const optionsRandom = random.fork('options')
       // With three stores all regions share the same stores and merge often. With four, their peers move.
-      const storeIds = [1, 2, 3, 4].slice(0, 3 + below(dice, 2))
+      const storeIds = [1, 2, 3, 4].slice(0, 3 + randomBelow(optionsRandom, 2))
       const cluster = await SimulatedCluster.start(random.fork('cluster'), {
         storeCount: storeIds.length,
         voterCount: 3,
-        diskLatencyMs: 1 + below(dice, 10),
+        diskLatencyMs: 1 + randomBelow(optionsRandom, 10),
         options: {
-          storeIoPoolSize: below(dice, 3),
+          storeIoPoolSize: randomBelow(optionsRandom, 3),
           // Merges must cope with replicas that lag far behind.
-          merge: { checkMs: 100, maxLogGap: 500, maxEntryBytes: 1024 * 1024 },
-          hibernation: { isOn: below(dice, 2) === 0, staleCheckTicks: 2 * electionTicks },
+          merge: { checkIntervalMs: 100, maxLogGap: 500, maxEntryBytes: 1024 * 1024 },
+          hibernation: { isEnabled: randomBelow(optionsRandom, 2) === 0, staleCheckTicks: 2 * electionTicks },
           logGc: {
             intervalMs: 200,
             threshold: 10,
             // A peer that was down catches up from a snapshot or from the log.
-            maxCount: below(dice, 2) === 0 ? 60 : 5_000,
+            maxCount: randomBelow(optionsRandom, 2) === 0 ? 60 : 5_000,
             maxBytes: 1024 * 1024,
             maxReserveRounds: 3,
           },
@@ -46,7 +46,7 @@ describe('clusters under random faults', () => {
       })
       await cluster.clock.advance(2 * electionMs)
       for (let round = 0; round < roundCount && failure === undefined; round++) await chaos.round()
-      await chaos.mend()
+      await chaos.heal()
       isOver = true
       await cluster.clock.advance(10 * electionMs)
       if (failure !== undefined) throw failure

@@ -53,10 +53,10 @@ describe('a region whose peers change', () => {
 
   it('rejects a snapshot that was corrupted in transit, and accepts the next one', async () => {
     const cluster = await startAlone()
-    cluster.network.damagedSnapshotCount = 2
+    cluster.network.corruptSnapshotCount = 2
     await change(cluster, 1, { type: 'change-peers', changes: [{ type: 'add-learner-node', peer: learner }] })
     await cluster.clock.advance(20 * electionMs)
-    expect(cluster.network.refusals.map((error) => (error as { code?: string }).code)).toEqual([
+    expect(cluster.network.rejections.map((error) => (error as { code?: string }).code)).toEqual([
       'RAFTSTORE_SNAPSHOT_CORRUPTION',
       'RAFTSTORE_SNAPSHOT_CORRUPTION',
     ])
@@ -186,9 +186,9 @@ describe('a follower that needs compacted entries', () => {
     await cluster.clock.advance(electionMs)
     await cluster.startStore(away)
     await cluster.clock.advance(20)
-    cluster.network.dropping = 0.4
+    cluster.network.dropRate = 0.4
     await cluster.clock.advance(electionMs)
-    cluster.network.dropping = 0
+    cluster.network.dropRate = 0
     await cluster.clock.advance(4 * electionMs)
     expect(cluster.network.snapshotCount).toBeGreaterThan(0)
     for (let count = 0; count < 100; count++) {

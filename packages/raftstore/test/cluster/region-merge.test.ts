@@ -1,9 +1,9 @@
 import { MergingModeError, type Region, type RegionId, RegionNotFoundError, seededRandom } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
-import { StalePeers } from '../../src/agent/stale-peers.ts'
 import type { CommandBody } from '../../src/index.ts'
 import { regionStateKey } from '../../src/keys.ts'
 import { decodeRegionRecord } from '../../src/state-records.ts'
+import { StalePeerChecker } from '../../src/worker/stale-peer-checker.ts'
 import { baseTickMs, type ClusterOptions, electionTicks, SimulatedCluster } from './simulated-cluster.ts'
 
 const electionMs = 2 * electionTicks * baseTickMs
@@ -246,7 +246,7 @@ describe('two adjacent regions', () => {
     slow.store.mergeInto(source, cluster.leaderOf(target)!.replica.region).catch(() => {})
     while (regionOn(cluster, 3, source) !== undefined) await cluster.clock.advance(1)
     expect(slow.store.replicas.get(source)).toMatchObject({ isLeader: true })
-    expect(slow.store.replicas.get(source)!.reads.isLocal(cluster.clock.now())).toBe(false)
+    expect(slow.store.replicas.get(source)!.reads.canReadLocally(cluster.clock.now())).toBe(false)
     slow.engines.logDisk.latencyMs = 1
     await cluster.clock.advance(electionMs)
     await expectMerged(cluster)
@@ -270,9 +270,9 @@ describe('two adjacent regions', () => {
     // The tombstone message for a merged region.
     const placementDriver = { regionById: async () => undefined }
     const { clock } = cluster
-    const stalePeers = new StalePeers(
+    const stalePeers = new StalePeerChecker(
       { store, placementDriver, clock, onError: (error) => errors.push(error) },
-      { checkMs: electionMs, maxLeaderMissingMs: 3 * electionMs },
+      { checkIntervalMs: electionMs, maxLeaderMissingMs: 3 * electionMs },
     )
     await clock.advance(8 * electionMs)
     expect(regionOn(cluster, 4, source)).toBeUndefined()
@@ -286,7 +286,7 @@ describe('two adjacent regions', () => {
     const cluster = await startMergedWithout4()
     await cluster.crashStore(4)
     // The replica learns that its region was merged, but is not destroyed yet.
-    await cluster.startStore(4, { merge: { checkMs: 1e9, maxLogGap: 10, maxEntryBytes: 64 * 1024 } })
+    await cluster.startStore(4, { merge: { checkIntervalMs: 1e9, maxLogGap: 10, maxEntryBytes: 64 * 1024 } })
     const { store } = cluster.leaderOf(target)!
     await cluster.clock.advance(4 * electionMs)
     expect(cluster.store(4)!.store.replicas.get(source)?.knownMergedInto).toMatchObject({ id: target })

@@ -42,7 +42,7 @@ async function create(): Promise<RegionObserverFixture> {
       await replicaOf(regionId).transferLeader(peerOn(regionId, otherIds[0]!))
       await until(() => isLedElsewhere(regionId) && !replicaOf(regionId).isLeader)
     },
-    async offerInVain(regionId) {
+    async failTransfer(regionId) {
       const away = otherIds[0]!
       const { node } = replicaOf(regionId)
       network.cut([observed.id], [away])

@@ -7,7 +7,7 @@ const electionMs = 2 * electionTicks * baseTickMs
 const text = (word: string) => new TextEncoder().encode(word)
 const put = (key: string) => ({ type: 'put', cf: 'default', key: text(key), value: text('1') }) as const
 
-async function startLed(storeCount = 3) {
+async function startWithLeader(storeCount = 3) {
   const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount })
   await cluster.clock.advance(electionMs)
   return { cluster, ...cluster.leaderOf(1)! }
@@ -20,27 +20,27 @@ async function change(cluster: SimulatedCluster, regionId: RegionId, body: Comma
 
 describe('an observer of a store', () => {
   it('is notified that leadership ended when the leader removes itself', async () => {
-    const { cluster, store, replica } = await startLed()
-    const heard: string[] = []
+    const { cluster, store, replica } = await startWithLeader()
+    const events: string[] = []
     store.store.observe({
-      onBeginLeading: ({ id }) => heard.push(`begin ${id}`),
-      onEndLeading: ({ id }) => heard.push(`end ${id}`),
+      onBecomeLeader: ({ id }) => events.push(`begin ${id}`),
+      onLoseLeadership: ({ id }) => events.push(`end ${id}`),
     })
     await change(cluster, 1, { type: 'change-peers', changes: [{ type: 'remove-node', peer: replica.meta }] })
     await cluster.clock.advance(electionMs)
     expect(store.store.view(1)).toBeUndefined()
-    expect(heard).toEqual(['begin 1', 'end 1'])
+    expect(events).toEqual(['begin 1', 'end 1'])
     await cluster.close()
   })
 
   it('that is still busy when the leader is deposed blocks nothing, and no transfer starts', async () => {
-    const { cluster, store, replica } = await startLed()
+    const { cluster, store, replica } = await startWithLeader()
     let ready = () => {}
     const busy = new Promise<void>((resolve) => {
       ready = resolve
     })
     const ended: RegionId[] = []
-    store.store.observe({ beforeHandOver: () => busy, onHandOverEnd: ({ id }) => ended.push(id) })
+    store.store.observe({ beforeHandover: () => busy, onHandoverAborted: ({ id }) => ended.push(id) })
     const others = cluster.stores.map(({ id }) => id).filter((id) => id !== store.id)
     const target = replica.region.peers.find(({ storeId }) => storeId === others[0])!
     const outcome = replica.transferLeader(target.id).catch((error: unknown) => error)
@@ -54,21 +54,21 @@ describe('an observer of a store', () => {
   })
 
   it('is called once before a store transfers its leaders, and the store waits for it', async () => {
-    const { cluster, store } = await startLed()
-    let askedCount = 0
+    const { cluster, store } = await startWithLeader()
+    let callCount = 0
     store.store.observe({
-      async beforeHandOver(_, write) {
-        askedCount++
+      async beforeHandover(_, write) {
+        callCount++
         await write([put('a')])
         await new Promise<void>((resolve) => cluster.clock.after(200, resolve))
         await write([put('b')])
       },
     })
     const startedAt = cluster.clock.now()
-    await cluster.clock.settle(store.store.handOverLeaders(5000), 5000)
+    await cluster.clock.settle(store.store.evictLeaders(5000), 5000)
     expect(cluster.clock.now() - startedAt).toBeGreaterThanOrEqual(200)
     const next = cluster.leaderOf(1)!.store
-    expect([askedCount, next.id === store.id]).toEqual([1, false])
+    expect([callCount, next.id === store.id]).toEqual([1, false])
     await cluster.clock.advance(electionMs)
     const snapshot = await cluster.clock.settle(Promise.resolve(next.kv.snapshot({ regionId: 1 })), electionMs)
     expect(await snapshot.getMany('default', [text('a'), text('b')])).toEqual([text('1'), text('1')])
@@ -77,16 +77,16 @@ describe('an observer of a store', () => {
   })
 
   it('is notified of the writes that its store catches up on during a merge', async () => {
-    const { cluster, store, replica } = await startLed()
+    const { cluster, store, replica } = await startWithLeader()
     const parts = [{ splitKey: text('m'), regionId: 2, peerIds: [201, 202, 203] }]
     await change(cluster, 1, { type: 'split', parts, rightDerive: true })
     await cluster.clock.advance(electionMs)
     const away = cluster.stores.find(({ id }) => id !== store.id)!
-    const heard: string[] = []
+    const events: string[] = []
     away.store.observe({
       onWrite: ({ id }, { changes }) =>
-        heard.push(...changes.map((each) => `${id} ${each.type === 'put' && new TextDecoder().decode(each.key)}`)),
-      onRegionChange: ({ type, region }) => heard.push(`${type} ${region.id}`),
+        events.push(...changes.map((each) => `${id} ${each.type === 'put' && new TextDecoder().decode(each.key)}`)),
+      onRegionChange: ({ type, region }) => events.push(`${type} ${region.id}`),
     })
     const here = cluster.stores.map(({ id }) => id).filter((id) => id !== away.id)
     cluster.network.cut(here, [away.id])
@@ -95,10 +95,10 @@ describe('an observer of a store', () => {
     }
     await cluster.clock.settle(store.store.mergeInto(2, replica.region), electionMs)
     await cluster.clock.advance(electionMs)
-    expect(heard).toEqual([])
+    expect(events).toEqual([])
     cluster.network.heal()
     await cluster.clock.advance(2 * electionMs)
-    expect(heard).toEqual(['2 a', '2 b', 'merge 1'])
+    expect(events).toEqual(['2 a', '2 b', 'merge 1'])
     await cluster.close()
   })
 })

@@ -1,6 +1,6 @@
 import { KiB, type PlacementDriver, type RegionHeartbeat, seededRandom } from '@stratakv/core'
 import { expect, it, vi } from 'vitest'
-import { RegionAgent } from '../../src/index.ts'
+import { PdWorker } from '../../src/index.ts'
 import { baseTickMs, electionTicks, SimulatedCluster } from './simulated-cluster.ts'
 
 const checkMs = 1_000
@@ -22,14 +22,14 @@ it('scans a region only after enough writes, even under a new leader', async () 
     openRegionHeartbeats: () => ({ report: async (report: RegionHeartbeat) => void reports.push(report), close() {} }),
   } as unknown as PlacementDriver
   const far = 2 ** 30
-  const agent = new RegionAgent(
+  const pdWorker = new PdWorker(
     { store, placementDriver, clock },
     {
-      heartbeatMs: checkMs,
-      peerDownMs: far,
-      splitCheckMs: checkMs,
+      heartbeatIntervalMs: checkMs,
+      maxPeerDownMs: far,
+      splitCheckIntervalMs: checkMs,
       splitCheckDiffBytes: KiB(16),
-      stalePeers: { checkMs: far, maxLeaderMissingMs: far },
+      stalePeers: { checkIntervalMs: far, maxLeaderMissingMs: far },
       split: { splitBytes: far, maxBytes: far, splitKeys: far, maxKeys: far, maxSplitKeyCount: 1 },
     },
   )
@@ -41,6 +41,6 @@ it('scans a region only after enough writes, even under a new leader', async () 
   await clock.advance(3 * checkMs)
   expect(reads).toHaveBeenCalledOnce()
   expect(reports.at(-1)!.approximateKeyCount).toBe(2)
-  await agent.close()
+  await pdWorker.close()
   await cluster.close()
 })

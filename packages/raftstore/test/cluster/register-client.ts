@@ -1,4 +1,12 @@
-import { below, type Clock, type KvContext, type Region, RegionError, type SeededRandom, sleep } from '@stratakv/core'
+import {
+  type Clock,
+  type KvContext,
+  type Region,
+  RegionError,
+  randomBelow,
+  type SeededRandom,
+  sleep,
+} from '@stratakv/core'
 import { regionAt } from '../store-fixture.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
@@ -8,13 +16,13 @@ interface Register {
   /** The last acknowledged number. No later read may see less. */
   acked: number
   /** The last number that was attempted. */
-  tried: number
+  attempted: number
   /** The largest number that a finished read has seen: no read that begins later may see less. */
   seen: number
   /** All numbers that finished reads have seen. */
   readonly found: Set<number>
   /** Numbers whose write got a region error: it was not written and never will be. */
-  readonly refused: Set<number>
+  readonly rejected: Set<number>
 }
 
 /**
@@ -38,7 +46,14 @@ export class RegisterClient {
     this.#cluster = cluster
     this.#clock = cluster.clock
     this.#random = random
-    this.#registers = keys.map((key) => ({ key, acked: 0, tried: 0, seen: 0, found: new Set(), refused: new Set() }))
+    this.#registers = keys.map((key) => ({
+      key,
+      acked: 0,
+      attempted: 0,
+      seen: 0,
+      found: new Set(),
+      rejected: new Set(),
+    }))
   }
 
   /** Writes and reads until `isOver` returns true. */
@@ -53,14 +68,14 @@ export class RegisterClient {
       let value = 0
       const isDone = await this.#attempt(register.key, async (kv, context) => {
         // A new number for each attempt, because one with an unknown outcome may still be written later.
-        const own = ++register.tried
+        const own = ++register.attempted
         value = own
         const bytes = new Uint8Array(8)
         new DataView(bytes.buffer).setFloat64(0, own)
         try {
           await kv.write(context, [{ type: 'put', cf: 'default', key: register.key, value: bytes }])
         } catch (error) {
-          if (error instanceof RegionError) register.refused.add(own)
+          if (error instanceof RegionError) register.rejected.add(own)
           throw error
         }
       })
@@ -68,7 +83,7 @@ export class RegisterClient {
         register.acked = Math.max(register.acked, value)
         this.writeCount++
       }
-      await sleep(this.#clock, 1 + below(this.#random, 40))
+      await sleep(this.#clock, 1 + randomBelow(this.#random, 40))
     }
   }
 
@@ -76,7 +91,7 @@ export class RegisterClient {
     while (!isOver()) {
       const atLeast = Math.max(register.acked, register.seen)
       let found = -1
-      const replicaRead = below(this.#random, 2) === 0
+      const replicaRead = randomBelow(this.#random, 2) === 0
       const isDone = await this.#attempt(register.key, async (kv, context) => {
         const snapshot = await kv.snapshot({ ...context, replicaRead })
         const value = await snapshot.get('default', register.key)
@@ -87,15 +102,15 @@ export class RegisterClient {
         this.readCount++
         if (replicaRead) this.replicaReadCount++
         if (found < atLeast) throw new Error(`stale read: saw ${found}, expected at least ${atLeast}`)
-        if (found > register.tried)
-          throw new Error(`read saw ${found}, but the last number written was ${register.tried}`)
+        if (found > register.attempted)
+          throw new Error(`read saw ${found}, but the last number written was ${register.attempted}`)
         register.seen = Math.max(register.seen, found)
         register.found.add(found)
         // A write may be rejected after a read has seen its value.
-        const lies = [...register.refused].filter((value) => register.found.has(value))
-        if (lies.length > 0) throw new Error(`reads saw ${lies}, although the write was rejected`)
+        const violations = [...register.rejected].filter((value) => register.found.has(value))
+        if (violations.length > 0) throw new Error(`reads saw ${violations}, although the write was rejected`)
       }
-      await sleep(this.#clock, 1 + below(this.#random, 20))
+      await sleep(this.#clock, 1 + randomBelow(this.#random, 20))
     }
   }
 
@@ -108,7 +123,7 @@ export class RegisterClient {
     call: (kv: SimulatedCluster['stores'][number]['kv'], context: KvContext) => Promise<void>,
   ): Promise<boolean> {
     const stores = this.#cluster.stores
-    const first = below(this.#random, Math.max(1, stores.length))
+    const first = randomBelow(this.#random, Math.max(1, stores.length))
     for (let step = 0; step < stores.length; step++) {
       const { store, kv } = stores[(first + step) % stores.length]!
       const region: Region | undefined = regionAt(store, key)

@@ -20,7 +20,7 @@ const read: ReplicaRead = { readTs: 7n, ranges: [{ start: key, end: Uint8Array.o
 let cluster: SimulatedCluster
 
 async function start(isHibernating = false): Promise<void> {
-  const options = { hibernation: { isOn: isHibernating, staleCheckTicks: 100 } }
+  const options = { hibernation: { isEnabled: isHibernating, staleCheckTicks: 100 } }
   cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3, options })
   await cluster.clock.advance(electionMs)
   await write(1)
@@ -45,7 +45,7 @@ async function valueAt({ kv }: ClusterStore, what?: ReplicaRead, at = context): 
 const settled = (store: ClusterStore, what?: ReplicaRead, at = context) =>
   cluster.clock.settle(valueAt(store, what, at), 60_000)
 
-function cutOff({ id }: ClusterStore): void {
+function isolate({ id }: ClusterStore): void {
   const others = cluster.stores.map((store) => store.id).filter((other) => other !== id)
   cluster.network.cut([id], others)
   cluster.network.cut(others, [id])
@@ -68,7 +68,7 @@ describe('a follower read', () => {
     await start(true)
     await cluster.clock.advance(2 * electionMs)
     const [follower] = followers()
-    expect(cluster.stores.every(({ store }) => store.replicas.get(1)!.isAsleep)).toBe(true)
+    expect(cluster.stores.every(({ store }) => store.replicas.get(1)!.isHibernating)).toBe(true)
     const before = cluster.clock.now()
     expect(await settled(follower!)).toBe(1)
     expect(cluster.clock.now() - before).toBeLessThan(baseTickMs * electionTicks)
@@ -77,7 +77,7 @@ describe('a follower read', () => {
   it('is retried when its ReadIndex request is lost', async () => {
     await start()
     const [follower] = followers()
-    cutOff(follower!)
+    isolate(follower!)
     const value = valueAt(follower!)
     await cluster.clock.advance(baseTickMs)
     cluster.network.heal()
@@ -98,7 +98,7 @@ describe('a follower read', () => {
   it('fails when no leader responds', async () => {
     await start()
     const [follower] = followers()
-    cutOff(follower!)
+    isolate(follower!)
     const before = cluster.clock.now()
     const error = await settled(follower!).catch((failure: unknown) => failure)
     expect(error instanceof ReadIndexNotReadyError || error instanceof NotLeaderError).toBe(true)
@@ -154,28 +154,28 @@ describe('a transactional follower read', () => {
   class Locked extends Error {}
 
   /** Records the reads that it checks, and rejects those at `rejectedTs`. */
-  function guardAt(asked: ReplicaRead[], refusedTs?: bigint): ReplicaReadGuard {
+  function guardAt(checked: ReplicaRead[], rejectedTs?: bigint): ReplicaReadGuard {
     return {
       check(what) {
-        asked.push(what)
-        return what.readTs === refusedTs ? Uint8Array.of(Number(what.readTs)) : undefined
+        checked.push(what)
+        return what.readTs === rejectedTs ? Uint8Array.of(Number(what.readTs)) : undefined
       },
-      errorOf: (refusal) => new Locked(`locked at ${refusal[0]}`),
+      toError: (rejection) => new Locked(`locked at ${rejection[0]}`),
     }
   }
 
   it('is checked on the store of the leader', async () => {
     await start()
-    const asked = new Map(cluster.stores.map(({ id }) => [id, [] as ReplicaRead[]]))
-    for (const { id, store } of cluster.stores) store.guardReads(guardAt(asked.get(id)!))
+    const checked = new Map(cluster.stores.map(({ id }) => [id, [] as ReplicaRead[]]))
+    for (const { id, store } of cluster.stores) store.setReadGuard(guardAt(checked.get(id)!))
     const [first, second] = followers()
     expect(await settled(first!, read)).toBe(1)
-    expect([asked.get(leader().id), asked.get(first!.id), asked.get(second!.id)]).toEqual([[read], [], []])
+    expect([checked.get(leader().id), checked.get(first!.id), checked.get(second!.id)]).toEqual([[read], [], []])
   })
 
   it('is rejected by a conflicting lock, without affecting other reads in the same batch', async () => {
     await start()
-    for (const { store } of cluster.stores) store.guardReads(guardAt([], 8n))
+    for (const { store } of cluster.stores) store.setReadGuard(guardAt([], 8n))
     const [follower] = followers()
     const reads = [undefined, read, { ...read, readTs: 8n }, { ...read, readTs: 9n }]
     const outcomes = Promise.allSettled(reads.map((what) => valueAt(follower!, what)))
@@ -193,7 +193,7 @@ describe('a transactional follower read', () => {
     const [follower] = followers()
     const value = valueAt(follower!, read)
     await cluster.clock.advance(2 * baseTickMs)
-    leader().store.guardReads(guardAt([]))
+    leader().store.setReadGuard(guardAt([]))
     expect(await cluster.clock.settle(value, electionMs)).toBe(1)
   })
 })

@@ -1,4 +1,4 @@
-import { below, NotLeaderError, seededRandom } from '@stratakv/core'
+import { NotLeaderError, randomBelow, seededRandom } from '@stratakv/core'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { RegisterClient } from './register-client.ts'
@@ -51,8 +51,8 @@ describe('a region on three stores', () => {
       const faults = random.fork('faults')
       const cluster = await SimulatedCluster.start(random.fork('cluster'), {
         storeCount: 3,
-        diskLatencyMs: 1 + below(faults, 20),
-        options: { storeIoPoolSize: below(faults, 3) },
+        diskLatencyMs: 1 + randomBelow(faults, 20),
+        options: { storeIoPoolSize: randomBelow(faults, 3) },
       })
       const keys = ['a', 'b', 'c'].map(text)
       const client = new RegisterClient(cluster, random.fork('client'), keys)
@@ -63,9 +63,9 @@ describe('a region on three stores', () => {
         failure = error
       })
       for (let round = 0; round < 12 && failure === undefined; round++) {
-        const victim = 1 + below(faults, 3)
+        const victim = 1 + randomBelow(faults, 3)
         const others = [1, 2, 3].filter((id) => id !== victim)
-        switch (below(faults, 6)) {
+        switch (randomBelow(faults, 6)) {
           case 0:
             cluster.network.cut([victim], others)
             cluster.network.cut(others, [victim])
@@ -77,8 +77,8 @@ describe('a region on three stores', () => {
             await cluster.crashStore(victim)
             break
           case 3:
-            cluster.network.dropping = below(faults, 30) / 100
-            cluster.network.doubling = below(faults, 30) / 100
+            cluster.network.dropRate = randomBelow(faults, 30) / 100
+            cluster.network.duplicateRate = randomBelow(faults, 30) / 100
             break
           case 4: {
             const leader = cluster.stores.find(({ store }) => store.replicas.get(1)?.isLeader)
@@ -89,16 +89,16 @@ describe('a region on three stores', () => {
             break
           }
         }
-        await cluster.clock.advance(below(faults, 2 * electionMs))
-        if (below(faults, 2) === 0) {
+        await cluster.clock.advance(randomBelow(faults, 2 * electionMs))
+        if (randomBelow(faults, 2) === 0) {
           cluster.network.heal()
-          cluster.network.dropping = 0
+          cluster.network.dropRate = 0
           for (const id of [1, 2, 3]) if (cluster.store(id) === undefined) await cluster.startStore(id)
-          await cluster.clock.advance(below(faults, 2 * electionMs))
+          await cluster.clock.advance(randomBelow(faults, 2 * electionMs))
         }
       }
       cluster.network.heal()
-      cluster.network.dropping = 0
+      cluster.network.dropRate = 0
       for (const id of [1, 2, 3]) if (cluster.store(id) === undefined) await cluster.startStore(id)
       await cluster.clock.advance(4 * electionMs)
       isOver = true

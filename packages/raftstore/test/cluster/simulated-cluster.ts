@@ -1,7 +1,7 @@
 import type { Peer, Region, RegionId, SeededRandom, StoreId } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { type SimulatedClock, simulatedClock } from '@stratakv/testkit'
-import { createTwinChecksum } from '@stratakv/wasm'
+import { createReferenceChecksum } from '@stratakv/wasm'
 import { DiskSpaceGate, prepareRegions } from '../../src/index.ts'
 import { RaftKv } from '../../src/raft-kv.ts'
 import type { Replica } from '../../src/replica/replica.ts'
@@ -97,7 +97,7 @@ export class SimulatedCluster {
     const fileSystem = this.#disks.get(id)!
     const store = await this.clock.settle(
       RaftStore.open(
-        { engine, logEngine, fileSystem, checksum: createTwinChecksum(), transport, clock: this.clock, random },
+        { engine, logEngine, fileSystem, checksum: createReferenceChecksum(), transport, clock: this.clock, random },
         anyStoreOptions({ storeId: id, ...this.#options.options, ...options }),
       ),
       60_000,

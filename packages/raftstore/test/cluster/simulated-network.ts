@@ -1,4 +1,4 @@
-import { below, type Clock, fraction, type SeededRandom, type StoreId, sleep } from '@stratakv/core'
+import { type Clock, randomBelow, randomFraction, type SeededRandom, type StoreId, sleep } from '@stratakv/core'
 import type { PeerMessage, PeerTransport } from '../../src/peer-message.ts'
 import { decodePeerMessage, encodePeerMessage } from '../../src/wire/peer-message-record.ts'
 
@@ -16,16 +16,16 @@ export class SimulatedNetwork {
   readonly #cut = new Set<string>()
   latencyMs = 1
   /** Probabilities that a message is dropped or duplicated. */
-  dropping = 0
-  doubling = 0
+  dropRate = 0
+  duplicateRate = 0
   /** True for messages that are always lost. */
   isLost: (message: PeerMessage) => boolean = () => false
   sentCount = 0
   snapshotCount = 0
   /** Number of upcoming snapshots to corrupt, by flipping one bit in each chunk. */
-  damagedSnapshotCount = 0
+  corruptSnapshotCount = 0
   /** The errors of failed snapshot transfers. */
-  readonly refusals: Error[] = []
+  readonly rejections: Error[] = []
 
   constructor(clock: Clock, random: SeededRandom) {
     this.#clock = clock
@@ -40,7 +40,7 @@ export class SimulatedNetwork {
         this.#sendSnapshot(storeId, message, chunks).then(
           () => done(true),
           (error) => {
-            this.refusals.push(error as Error)
+            this.rejections.push(error as Error)
             done(false)
           },
         )
@@ -64,12 +64,12 @@ export class SimulatedNetwork {
   #send(from: StoreId, message: PeerMessage): void {
     this.sentCount++
     const to = message.to.storeId
-    if (this.#cut.has(`${from}>${to}`) || fraction(this.#random) < this.dropping || this.isLost(message)) return
+    if (this.#cut.has(`${from}>${to}`) || randomFraction(this.#random) < this.dropRate || this.isLost(message)) return
     // Sent as bytes, so that sender and receiver share no objects.
     const bytes = encodePeerMessage(message)
-    const copies = fraction(this.#random) < this.doubling ? 2 : 1
+    const copies = randomFraction(this.#random) < this.duplicateRate ? 2 : 1
     for (let copy = 0; copy < copies; copy++) {
-      const delayMs = this.latencyMs * (0.2 + below(this.#random, 300) / 100)
+      const delayMs = this.latencyMs * (0.2 + randomBelow(this.#random, 300) / 100)
       this.#clock.after(delayMs, () => {
         if (!this.#cut.has(`${from}>${to}`)) this.#receivers.get(to)?.receive(decodePeerMessage(bytes))
       })
@@ -81,15 +81,15 @@ export class SimulatedNetwork {
     const to = message.to.storeId
     const link = `${from}>${to}`
     const clock = this.#clock
-    const [latencyMs, dropping] = [() => this.latencyMs, () => fraction(this.#random) < this.dropping / 4]
-    const isDamaged = this.damagedSnapshotCount > 0
-    if (isDamaged) this.damagedSnapshotCount--
+    const [latencyMs, dropRate] = [() => this.latencyMs, () => randomFraction(this.#random) < this.dropRate / 4]
+    const isCorrupt = this.corruptSnapshotCount > 0
+    if (isCorrupt) this.corruptSnapshotCount--
     const isCut = () => this.#cut.has(link) || this.#receivers.get(to) === undefined
     async function* delayed(): AsyncGenerator<Uint8Array> {
       for await (const chunk of chunks) {
         await sleep(clock, latencyMs())
-        if (isCut() || dropping()) throw new Error('connection lost')
-        yield isDamaged ? chunk.map((byte, at) => (at === chunk.length >> 1 ? byte ^ 1 : byte)) : chunk
+        if (isCut() || dropRate()) throw new Error('connection lost')
+        yield isCorrupt ? chunk.map((byte, at) => (at === chunk.length >> 1 ? byte ^ 1 : byte)) : chunk
       }
     }
     await sleep(clock, this.latencyMs)

@@ -1,4 +1,4 @@
-import { below, type Clock, fraction, type SeededRandom, sleep } from '@stratakv/core'
+import { type Clock, randomBelow, randomFraction, type SeededRandom, sleep } from '@stratakv/core'
 
 interface DiskWork {
   readonly run: () => Promise<unknown>
@@ -32,7 +32,7 @@ export class SlowDisk {
   async #work(): Promise<void> {
     this.#isRunning = true
     while (this.#queue.length > 0 && !this.#isOff) {
-      await sleep(this.#clock, this.latencyMs * (0.5 + fraction(this.#random)))
+      await sleep(this.#clock, this.latencyMs * (0.5 + randomFraction(this.#random)))
       if (this.#isOff) return
       const { run, done } = this.#queue.shift()!
       this.#current = run()
@@ -48,7 +48,7 @@ export class SlowDisk {
   async cut(): Promise<void> {
     this.#isOff = true
     await this.#current.catch(() => {})
-    const count = below(this.#random, this.#queue.length + 1)
+    const count = randomBelow(this.#random, this.#queue.length + 1)
     for (const { run } of this.#queue.slice(0, count)) await run()
   }
 }

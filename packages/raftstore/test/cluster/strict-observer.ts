@@ -6,19 +6,19 @@ export function strictObserver(): RegionObserver {
   const leaving = new Set<RegionId>()
   const written = new Map<RegionId, LogIndex>()
   return {
-    onBeginLeading({ id }, term) {
+    onBecomeLeader({ id }, term) {
       assert(!led.has(id), 'leadership began for a region that was already led')
       led.set(id, term)
     },
-    onEndLeading({ id }) {
+    onLoseLeadership({ id }) {
       assert(led.delete(id), 'leadership ended for a region that was not led')
       leaving.delete(id)
     },
-    beforeHandOver({ id }) {
+    beforeHandover({ id }) {
       assert(led.has(id) && !leaving.has(id), 'a handover began twice, or for a region that is not led')
       leaving.add(id)
     },
-    onHandOverEnd({ id }) {
+    onHandoverAborted({ id }) {
       assert(led.has(id) && leaving.delete(id), 'a handover ended that had not begun')
     },
     onWrite({ id }, { index }) {

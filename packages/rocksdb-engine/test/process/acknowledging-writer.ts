@@ -11,7 +11,7 @@ import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 const [scenario, path] = process.argv.slice(2) as ['engine' | 'rocksdb alone' | 'until killed', string]
 const memtableBytes = MiB(1)
 
-function say(word: 'ACK' | 'WROTE', what: string): void {
+function print(word: 'ACK' | 'WROTE', what: string): void {
   writeSync(1, `${word} ${what}\n`)
 }
 
@@ -29,25 +29,25 @@ if (scenario === 'engine') {
   const engine = await openRocksdbEngine({ path, memtableBytes })
   for (let index = 0; index < 10; index++) {
     await engine.write([put(index, 100)], { sync: true })
-    say('ACK', `synced write ${index}`)
+    print('ACK', `synced write ${index}`)
   }
   await engine.write([put(20, 100)], { sync: false })
-  say('WROTE', 'unsynced write')
+  print('WROTE', 'unsynced write')
   await engine.syncWal()
-  say('ACK', 'syncWal in one log')
+  print('ACK', 'syncWal in one log')
   await engine.write(aboveOneMemtable, { sync: false })
   await engine.write([put(21, 100)], { sync: false })
-  say('WROTE', 'unsynced writes in two logs')
+  print('WROTE', 'unsynced writes in two logs')
   await engine.syncWal()
-  say('ACK', 'syncWal after a switch')
+  print('ACK', 'syncWal after a switch')
   await engine.write(aboveOneMemtable, { sync: false })
   await engine.write([put(22, 100)], { sync: true })
-  say('ACK', 'synced write that switched')
+  print('ACK', 'synced write that switched')
   await Promise.all(Array.from({ length: 50 }, (_, index) => engine.write([put(index, 10)], { sync: index === 0 })))
-  say('ACK', 'group')
+  print('ACK', 'group')
   await engine.write(aboveOneMemtable, { sync: false })
   await engine.deleteRange('default', emptyBytes, emptyBytes, { sync: true })
-  say('ACK', 'synced delete range')
+  print('ACK', 'synced delete range')
   await engine.close()
 } else if (scenario === 'until killed') {
   const engine = await openRocksdbEngine({ path, memtableBytes })
@@ -56,7 +56,7 @@ if (scenario === 'engine') {
       engine.write([put(2 * index, KiB(1))], { sync: index % 8 === 0 }),
       engine.write([put(2 * index + 1, KiB(1))], { sync: false }),
     ])
-    say('WROTE', String(2 * index + 1))
+    print('WROTE', String(2 * index + 1))
   }
 } else {
   const Database = createRequire(import.meta.url)('rocksdb-native') as new (
@@ -65,6 +65,6 @@ if (scenario === 'engine') {
   const db = new Database(path)
   await db.ready()
   await db.put(Uint8Array.of(1), Uint8Array.of(1))
-  say('WROTE', `one put, in ${readdirSync(path).find((name) => name.endsWith('.log'))}`)
+  print('WROTE', `one put, in ${readdirSync(path).find((name) => name.endsWith('.log'))}`)
   await db.close()
 }

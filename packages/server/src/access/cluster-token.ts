@@ -9,18 +9,18 @@ const recordName = 'stratakv/dashboard-token'
 const tokenWordCount = 4
 
 /** How long the token is cached. A replaced token stays valid for at most this long. */
-const freshMs = 5000
+const cacheTtlMs = 5000
 
 /** How long a request waits for PD before falling back to the cached token. */
-const maxAnswerMs = 1000
+const refreshTimeoutMs = 1000
 
 /**
  * Delay before a wrong token is rejected, which limits a connection to one guess per second. Valid tokens are not
  * delayed.
  */
-const wrongMs = 1000
+const rejectDelayMs = 1000
 
-function drawToken(random: Random): string {
+function generateToken(random: Random): string {
   return Array.from({ length: tokenWordCount }, () => random.uint32().toString(16).padStart(8, '0')).join('')
 }
 
@@ -35,7 +35,7 @@ export async function readToken(records: ClusterRecords, random: Random): Promis
     const found = (await records.read(recordName)).find(({ name }) => name === recordName)
     if (found !== undefined) return found.text
     // If another node wins the race, the next iteration reads its token.
-    await records.replace(recordName, 0, drawToken(random))
+    await records.replace(recordName, 0, generateToken(random))
   }
 }
 
@@ -43,7 +43,7 @@ export async function readToken(records: ClusterRecords, random: Random): Promis
 export async function replaceToken(records: ClusterRecords, random: Random): Promise<string> {
   checkArgument('records', records, is.implementing('ClusterRecords', 'read', 'replace'))
   checkArgument('random', random, is.random)
-  const next = drawToken(random)
+  const next = generateToken(random)
   for (;;) {
     const found = (await records.read(recordName)).find(({ name }) => name === recordName)
     // The response to an earlier attempt may have been lost.
@@ -65,33 +65,33 @@ export interface ClusterTokenDeps {
  */
 export class ClusterToken {
   readonly #deps: ClusterTokenDeps
-  readonly #ownToken: string
-  #known: string | undefined
+  readonly #configuredToken: string
+  #cached: string | undefined
   /** When the last read of the record started, whether or not it succeeded. */
-  #askedAt: Instant = 0
+  #lastReadAt: Instant = 0
   #reading: Promise<string> | undefined
 
   /** @param configuredToken an additional token from the config that this node accepts; empty if there is none */
-  constructor(deps: ClusterTokenDeps, ownToken: string) {
+  constructor(deps: ClusterTokenDeps, configuredToken: string) {
     this.#deps = deps
-    this.#ownToken = ownToken
+    this.#configuredToken = configuredToken
   }
 
   /** Returns the cluster token, cached for a few seconds. @throws if it has never been read and PD is unreachable */
   async current(): Promise<string> {
-    if (this.#known === undefined) return this.#read()
+    if (this.#cached === undefined) return this.#read()
     const { clock } = this.#deps
-    if (clock.now() - this.#askedAt >= freshMs) {
+    if (clock.now() - this.#lastReadAt >= cacheTtlMs) {
       await new Promise<void>((resolve) => {
-        const late = clock.after(maxAnswerMs, resolve)
+        const timeout = clock.after(refreshTimeoutMs, resolve)
         const done = () => {
-          late.cancel()
+          timeout.cancel()
           resolve()
         }
         this.#read().then(done, done)
       })
     }
-    return this.#known
+    return this.#cached
   }
 
   /**
@@ -99,24 +99,24 @@ export class ClusterToken {
    *
    * @throws if the token has never been read and PD is unreachable
    */
-  async find(fits: (token: string) => boolean): Promise<string | undefined> {
-    if (this.#ownToken !== '' && fits(this.#ownToken)) return this.#ownToken
-    const known = await this.current()
-    if (fits(known)) return known
-    await sleep(this.#deps.clock, wrongMs)
+  async find(matches: (token: string) => boolean): Promise<string | undefined> {
+    if (this.#configuredToken !== '' && matches(this.#configuredToken)) return this.#configuredToken
+    const cached = await this.current()
+    if (matches(cached)) return cached
+    await sleep(this.#deps.clock, rejectDelayMs)
     // The token may have just been rotated.
-    const newest = await this.#read().catch(() => known)
-    return fits(newest) ? newest : undefined
+    const newest = await this.#read().catch(() => cached)
+    return matches(newest) ? newest : undefined
   }
 
   #read(): Promise<string> {
     if (this.#reading !== undefined) return this.#reading
     const { records, clock, random } = this.#deps
-    this.#askedAt = clock.now()
+    this.#lastReadAt = clock.now()
     const read = async () => {
       try {
-        this.#known = await readToken(records, random)
-        return this.#known
+        this.#cached = await readToken(records, random)
+        return this.#cached
       } finally {
         this.#reading = undefined
       }

@@ -1,10 +1,16 @@
 import type { IncomingMessage } from 'node:http'
 import type { TLSSocket } from 'node:tls'
-import { type Clock, type HttpAnswer, StrataError, textAnswer } from '@stratakv/core'
+import { type Clock, type HttpResponse, StrataError, textResponse } from '@stratakv/core'
 import type { ServerSecurity } from '@stratakv/grpc'
 import type { ClusterToken } from './cluster-token.ts'
-import { type HttpClaims, type HttpRefusal, httpRefusal, type PortAccess, type Proof } from './http-refusal.ts'
-import { isEqual } from './secret-text.ts'
+import { constantTimeEqual } from './constant-time.ts'
+import {
+  type Credential,
+  checkHttpAccess,
+  type HttpClaims,
+  type HttpRejection,
+  type PortAccess,
+} from './http-authorization.ts'
 import { hasSessionCookie, isSessionOf } from './session-cookie.ts'
 
 export interface HttpGateDeps {
@@ -25,26 +31,26 @@ export class HttpGate {
   }
 
   /** Returns the error response for a rejected request, or `undefined` if the request may be served. */
-  async refuse(request: IncomingMessage, path: string): Promise<HttpAnswer | undefined> {
+  async authorize(request: IncomingMessage, path: string): Promise<HttpResponse | undefined> {
     const { method = 'GET', headers, socket } = request
-    const claims = { method, path, headers, proof: this.#certificateOf(socket as TLSSocket) }
-    const refusal = httpRefusal(claims, this.#access)
-    if (refusal === undefined) return undefined
+    const claims = { method, path, headers, credential: this.#certificateOf(socket as TLSSocket) }
+    const rejection = checkHttpAccess(claims, this.#access)
+    if (rejection === undefined) return undefined
     try {
       // The token is checked last, because most requests need none and the check may have to wait for PD.
-      const proven = (await this.#hasToken(headers)) ? this.#withToken(claims) : refusal
-      return proven && refusalAnswer(proven)
+      const proven = (await this.#hasToken(headers)) ? this.#withToken(claims) : rejection
+      return proven && rejectionResponse(proven)
     } catch (error) {
       if (!(error instanceof StrataError)) throw error
-      return textAnswer(503, `cannot verify the token: ${error.message}\n`)
+      return textResponse(503, `cannot verify the token: ${error.message}\n`)
     }
   }
 
-  #withToken(claims: HttpClaims): HttpRefusal | undefined {
-    return httpRefusal({ ...claims, proof: 'token' }, this.#access)
+  #withToken(claims: HttpClaims): HttpRejection | undefined {
+    return checkHttpAccess({ ...claims, credential: 'token' }, this.#access)
   }
 
-  #certificateOf(socket: TLSSocket): Proof {
+  #certificateOf(socket: TLSSocket): Credential {
     const { security } = this.#deps
     const names = security?.commonNames(socket)
     if (security === undefined || names === undefined) return 'nothing'
@@ -53,14 +59,14 @@ export class HttpGate {
 
   async #hasToken({ authorization = '', cookie = '' }: IncomingMessage['headers']): Promise<boolean> {
     const { token, clock } = this.#deps
-    const [, shown] = /^Bearer +(\S+)$/i.exec(authorization) ?? []
-    if (shown !== undefined) return (await token.find((right) => isEqual(shown, right))) !== undefined
+    const [, presented] = /^Bearer +(\S+)$/i.exec(authorization) ?? []
+    if (presented !== undefined) return (await token.find((valid) => constantTimeEqual(presented, valid))) !== undefined
     if (!hasSessionCookie(cookie)) return false
-    return (await token.find((right) => isSessionOf(right, cookie, clock.unixMs()))) !== undefined
+    return (await token.find((valid) => isSessionOf(valid, cookie, clock.unixMs()))) !== undefined
   }
 }
 
-function refusalAnswer({ status, reason }: HttpRefusal): HttpAnswer {
-  const answer = textAnswer(status, `${reason}\n`)
-  return status === 401 ? { ...answer, headers: { 'www-authenticate': 'Bearer realm="stratakv"' } } : answer
+function rejectionResponse({ status, reason }: HttpRejection): HttpResponse {
+  const response = textResponse(status, `${reason}\n`)
+  return status === 401 ? { ...response, headers: { 'www-authenticate': 'Bearer realm="stratakv"' } } : response
 }

@@ -12,7 +12,7 @@ export type Audience = 'anyone' | 'scrapers' | 'pd-clients' | 'operators'
 interface AudienceRule {
   readonly path: RegExp
   /** If omitted, the rule matches both read-only and mutating requests. */
-  readonly isChange?: boolean
+  readonly isMutation?: boolean
   readonly audience: Audience
 }
 
@@ -20,13 +20,13 @@ interface AudienceRule {
  * The first rule that matches applies. TiKV's own list of open paths is in src/server/status_server/mod.rs of v6.1.0.
  */
 const rules: readonly AudienceRule[] = [
-  { path: /^\/(status|metrics|config)$/, isChange: false, audience: 'scrapers' },
+  { path: /^\/(status|metrics|config)$/, isMutation: false, audience: 'scrapers' },
   // A process's command line can contain secrets.
   { path: /^\/debug\/pprof\/cmdline$/, audience: 'operators' },
-  { path: /^\/debug\/pprof(\/|$)/, isChange: false, audience: 'scrapers' },
-  { path: /^\/continuous_profiling\//, isChange: false, audience: 'scrapers' },
+  { path: /^\/debug\/pprof(\/|$)/, isMutation: false, audience: 'scrapers' },
+  { path: /^\/continuous_profiling\//, isMutation: false, audience: 'scrapers' },
   { path: /^\/dashboard\/sign-in$/, audience: 'anyone' },
-  { path: /^\/dashboard(\/[\w.-]*)?$/, isChange: false, audience: 'anyone' },
+  { path: /^\/dashboard(\/[\w.-]*)?$/, isMutation: false, audience: 'anyone' },
   { path: /^\/(status|metrics|config(\/reload)?|log-level|locks|flow-control|slow|history)$/, audience: 'operators' },
   // Region boundary keys are user data.
   { path: /^\/region\//, audience: 'operators' },
@@ -34,15 +34,15 @@ const rules: readonly AudienceRule[] = [
   { path: /^\/pd(\/|$)/, audience: 'pd-clients' },
 ]
 
-const readingMethods = new Set(['GET', 'HEAD', 'OPTIONS'])
+const readOnlyMethods = new Set(['GET', 'HEAD', 'OPTIONS'])
 
 /** True for an HTTP method that may modify state. */
-export function isChange(method: string): boolean {
-  return !readingMethods.has(method)
+export function isMutation(method: string): boolean {
+  return !readOnlyMethods.has(method)
 }
 
 /** Returns `undefined` if no rule matches, in which case the path must not be served. */
 export function audienceOf(method: string, path: string): Audience | undefined {
-  return rules.find((rule) => rule.path.test(path) && (rule.isChange ?? isChange(method)) === isChange(method))
+  return rules.find((rule) => rule.path.test(path) && (rule.isMutation ?? isMutation(method)) === isMutation(method))
     ?.audience
 }

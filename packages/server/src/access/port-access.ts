@@ -4,8 +4,8 @@ import { isLoopback, parseAddress } from '../config/addresses.ts'
 import type { Config } from '../config/keys.ts'
 import { isSecured } from '../node-security.ts'
 import type { ClusterToken } from './cluster-token.ts'
+import type { PortAccess } from './http-authorization.ts'
 import { HttpGate } from './http-gate.ts'
-import type { PortAccess } from './http-refusal.ts'
 
 /** A port that serves HTTP: the store's status port or the PD port. */
 export type HttpPort = 'status' | 'pd'
@@ -20,13 +20,13 @@ function addressesOf(config: Config, port: HttpPort): readonly string[] {
 }
 
 /** Derives a port's access policy from the config. */
-export function portAccess(config: Config, port: HttpPort): PortAccess {
+function portAccess(config: Config, port: HttpPort): PortAccess {
   const addresses = addressesOf(config, port)
   const access = config['dashboard.access']
   const certificates = certificatesOf(config)
   const isPrivate = addresses.every(isLoopback) && (certificates === undefined || certificates === 'none')
   return {
-    isFree: access === 'open' || (access === 'auto' && isPrivate),
+    allowsAnonymous: access === 'open' || (access === 'auto' && isPrivate),
     certificates,
     hostNames: new Set([
       ...config['dashboard.host-names'],
@@ -84,5 +84,5 @@ export async function dashboardUrl(
 ): Promise<string> {
   const scheme = isSecured(config) ? 'https' : 'http'
   const url = `${scheme}://${reachableAddress(config, port, bound)}/dashboard/`
-  return portAccess(config, port).isFree ? url : `${url}?token=${await token.current()}`
+  return portAccess(config, port).allowsAnonymous ? url : `${url}?token=${await token.current()}`
 }

@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto'
-import { isEqual } from './secret-text.ts'
+import { constantTimeEqual } from './constant-time.ts'
 
 /** Lifetime of a browser session. */
 const sessionSeconds = 7 * 24 * 60 * 60
@@ -13,10 +13,10 @@ const namePrefix = 'stratakv-session-'
  * @param isEncrypted sets the `Secure` attribute
  */
 export function sessionCookie(token: string, unixMs: number, isEncrypted: boolean): string {
-  const endsAt = Math.floor(unixMs / 1000) + sessionSeconds
+  const expiresAt = Math.floor(unixMs / 1000) + sessionSeconds
   // Without a Path attribute the cookie is scoped to /dashboard/, even behind a proxy that adds a path prefix.
-  const limits = `Max-Age=${sessionSeconds}; HttpOnly; SameSite=Strict${isEncrypted ? '; Secure' : ''}`
-  return `${nameFor(token)}=${endsAt}.${signature(token, endsAt)}; ${limits}`
+  const attributes = `Max-Age=${sessionSeconds}; HttpOnly; SameSite=Strict${isEncrypted ? '; Secure' : ''}`
+  return `${nameFor(token)}=${expiresAt}.${signature(token, expiresAt)}; ${attributes}`
 }
 
 /** True if the `cookie` header contains a session cookie for any token. */
@@ -28,9 +28,9 @@ export function hasSessionCookie(header: string): boolean {
 export function isSessionOf(token: string, header: string, unixMs: number): boolean {
   const name = nameFor(token)
   const pair = header.split(';').find((each) => each.trim().startsWith(`${name}=`))
-  const [, endsAt, signed] = /=(\d{1,12})\.([\w-]+)\s*$/.exec(pair ?? '') ?? []
-  if (endsAt === undefined || signed === undefined || Number(endsAt) * 1000 <= unixMs) return false
-  return isEqual(signed, signature(token, Number(endsAt)))
+  const [, expiresAt, signed] = /=(\d{1,12})\.([\w-]+)\s*$/.exec(pair ?? '') ?? []
+  if (expiresAt === undefined || signed === undefined || Number(expiresAt) * 1000 <= unixMs) return false
+  return constantTimeEqual(signed, signature(token, Number(expiresAt)))
 }
 
 /** Each cluster has its own cookie name, because cookies are shared between the ports of a host. */
@@ -38,6 +38,6 @@ function nameFor(token: string): string {
   return `${namePrefix}${createHmac('sha256', token).update('name').digest('hex').slice(0, 8)}`
 }
 
-function signature(token: string, endsAt: number): string {
-  return createHmac('sha256', token).update(`until ${endsAt}`).digest('base64url')
+function signature(token: string, expiresAt: number): string {
+  return createHmac('sha256', token).update(`until ${expiresAt}`).digest('base64url')
 }

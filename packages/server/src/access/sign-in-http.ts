@@ -1,14 +1,14 @@
 import {
   type Clock,
-  type HttpAnswer,
   type HttpHandler,
   type HttpRequest,
+  type HttpResponse,
   StrataError,
-  textAnswer,
+  textResponse,
 } from '@stratakv/core'
 import { signInPage } from '@stratakv/dashboard'
 import type { ClusterToken } from './cluster-token.ts'
-import { isEqual } from './secret-text.ts'
+import { constantTimeEqual } from './constant-time.ts'
 import { sessionCookie } from './session-cookie.ts'
 
 export interface SignInDeps {
@@ -28,9 +28,9 @@ export interface SignInDeps {
  * Other query parameters are preserved, so users arrive at the view they requested.
  */
 export function signInHttp({ token, clock, isEncrypted }: SignInDeps): HttpHandler {
-  const exchange = async (shown: string, query: URLSearchParams): Promise<HttpAnswer> => {
+  const exchange = async (presented: string, query: URLSearchParams): Promise<HttpResponse> => {
     try {
-      if ((await token.find((right) => isEqual(shown, right))) === undefined) return signInPage('wrong')
+      if ((await token.find((valid) => constantTimeEqual(presented, valid))) === undefined) return signInPage('wrong')
     } catch (error) {
       if (!(error instanceof StrataError)) throw error
       return signInPage('unknown')
@@ -39,17 +39,19 @@ export function signInHttp({ token, clock, isEncrypted }: SignInDeps): HttpHandl
     rest.delete('token')
     const headers = {
       location: rest.size === 0 ? './' : `./?${rest}`,
-      'set-cookie': sessionCookie(shown, clock.unixMs(), isEncrypted),
+      'set-cookie': sessionCookie(presented, clock.unixMs(), isEncrypted),
       'cache-control': 'no-store',
       'referrer-policy': 'no-referrer',
     }
-    return { ...textAnswer(303, ''), headers }
+    return { ...textResponse(303, ''), headers }
   }
   return (request: HttpRequest) => {
     const { method, path, query, body } = request
     if (path === '/dashboard/' && method === 'GET' && query.has('token')) return exchange(query.get('token')!, query)
     if (path !== '/dashboard/sign-in') return undefined
     if (method === 'POST') return exchange(new URLSearchParams(body).get('token')?.trim() ?? '', query)
-    return method === 'GET' || method === 'HEAD' ? signInPage() : textAnswer(405, 'method not allowed: use GET or POST\n')
+    return method === 'GET' || method === 'HEAD'
+      ? signInPage()
+      : textResponse(405, 'method not allowed: use GET or POST\n')
   }
 }

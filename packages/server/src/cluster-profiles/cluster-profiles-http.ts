@@ -1,4 +1,11 @@
-import { type Clock, type HttpAnswer, type HttpHandler, type HttpRequest, jsonAnswer, textAnswer } from '@stratakv/core'
+import {
+  type Clock,
+  type HttpHandler,
+  type HttpRequest,
+  type HttpResponse,
+  jsonResponse,
+  textResponse,
+} from '@stratakv/core'
 import { type NodeClusterAccess, textOf } from '../cluster-access.ts'
 import { parseAddress } from '../config/addresses.ts'
 import { clusterStores, listedStores, type SecondsRange, targetData } from './cluster-profiles.ts'
@@ -16,16 +23,16 @@ import { changeProfiling, profilingReport } from './profiling-settings.ts'
 const maxSeconds = 2 * 3600
 const daySeconds = 24 * 3600
 
-type Answer = (cluster: NodeClusterAccess, request: HttpRequest, clock: Clock) => Promise<HttpAnswer>
+type Handler = (cluster: NodeClusterAccess, request: HttpRequest, clock: Clock) => Promise<HttpResponse>
 
-const answers: Readonly<Record<string, Answer>> = {
-  '/group_profiles': answerGroups,
-  '/group_profile/detail': answerDetail,
-  '/single_profile/view': answerView,
-  '/download': answerDownload,
-  '/components': answerComponents,
-  '/estimate_size': answerSize,
-  '/config': answerConfig,
+const handlers: Readonly<Record<string, Handler>> = {
+  '/group_profiles': handleGroups,
+  '/group_profile/detail': handleDetail,
+  '/single_profile/view': handleView,
+  '/download': handleDownload,
+  '/components': handleComponents,
+  '/estimate_size': handleEstimateSize,
+  '/config': handleConfig,
 }
 
 /**
@@ -35,59 +42,62 @@ const answers: Readonly<Record<string, Answer>> = {
 export function clusterProfilesHttp(cluster: NodeClusterAccess, clock: Clock): HttpHandler {
   return (request) => {
     const [, name = ''] = /^\/continuous_profiling(\/.*)$/.exec(request.path) ?? []
-    const answer = Object.hasOwn(answers, name) ? answers[name] : undefined
-    if (answer === undefined) return undefined
-    const isChange = request.method === 'POST' && name === '/config'
-    if (request.method !== 'GET' && request.method !== 'HEAD' && !isChange)
-      return textAnswer(405, 'method not allowed: use GET\n')
-    return answer(cluster, request, clock).catch((error) => {
+    const response = Object.hasOwn(handlers, name) ? handlers[name] : undefined
+    if (response === undefined) return undefined
+    const isMutation = request.method === 'POST' && name === '/config'
+    if (request.method !== 'GET' && request.method !== 'HEAD' && !isMutation)
+      return textResponse(405, 'method not allowed: use GET\n')
+    return response(cluster, request, clock).catch((error) => {
       const message = error instanceof Error ? error.message : String(error)
-      return jsonAnswer(503, { status: 'error', message })
+      return jsonResponse(503, { status: 'error', message })
     })
   }
 }
 
-async function answerGroups(cluster: NodeClusterAccess, { query, signal }: HttpRequest): Promise<HttpAnswer> {
-  const range = rangeIn(query)
-  const limit = query.has('limit') ? wholeIn(query, 'limit') : undefined
+async function handleGroups(cluster: NodeClusterAccess, { query, signal }: HttpRequest): Promise<HttpResponse> {
+  const range = rangeParams(query)
+  const limit = query.has('limit') ? integerParam(query, 'limit') : undefined
   const targets = targetProfiles(await listedStores(cluster, range, signal))
-  return jsonAnswer(200, groupReports(targets).slice(0, limit))
+  return jsonResponse(200, groupReports(targets).slice(0, limit))
 }
 
-async function answerDetail(cluster: NodeClusterAccess, { query, signal }: HttpRequest): Promise<HttpAnswer> {
-  const ts = wholeIn(query, 'ts')
+async function handleDetail(cluster: NodeClusterAccess, { query, signal }: HttpRequest): Promise<HttpResponse> {
+  const ts = integerParam(query, 'ts')
   const targets = targetProfiles(await listedStores(cluster, { begin: ts, end: ts }, signal))
-  return jsonAnswer(200, groupDetailReport(ts, targets))
+  return jsonResponse(200, groupDetailReport(ts, targets))
 }
 
 const dataFormats = ['svg', 'protobuf', 'text'] as const
 
-async function answerView(cluster: NodeClusterAccess, { query, signal }: HttpRequest): Promise<HttpAnswer> {
-  const ts = wholeIn(query, 'ts')
-  const { kind, address } = targetIn(query)
+async function handleView(cluster: NodeClusterAccess, { query, signal }: HttpRequest): Promise<HttpResponse> {
+  const ts = integerParam(query, 'ts')
+  const { kind, address } = targetParams(query)
   const format = dataFormats.find((known) => known === (query.get('data_format') ?? 'svg'))
   if (format === undefined) throw new Error(`data_format must be one of ${dataFormats.join(', ')}`)
   const store = (await clusterStores(cluster, signal)).find((known) => known.address === address)
   if (store === undefined) throw new Error(`there is no store at ${address}`)
-  const answer = await targetData(cluster, { kind, ts, store }, signal)
-  if (answer.status !== 200) throw new Error(textOf(answer).trim())
-  if (kind === 'goroutine' || format === 'protobuf') return answer
+  const response = await targetData(cluster, { kind, ts, store }, signal)
+  if (response.status !== 200) throw new Error(textOf(response).trim())
+  if (kind === 'goroutine' || format === 'protobuf') return response
   const { collapsedStacks, decodeProfile, flameImage, stackTree } = await import('@stratakv/profiler/stacks')
-  const profile = await decodeProfile(answer.body as Uint8Array)
+  const profile = await decodeProfile(response.body as Uint8Array)
   const tree = stackTree(profile, kind === 'heap' ? 'inuse_space' : 'cpu')
-  if (format === 'text') return textAnswer(200, collapsedStacks(tree))
+  if (format === 'text') return textResponse(200, collapsedStacks(tree))
   const title = `${kind} of ${address}, ${new Date(ts * 1000).toISOString()}`
   return { status: 200, contentType: 'image/svg+xml', body: flameImage(tree, title) }
 }
 
-async function answerDownload(cluster: NodeClusterAccess, { query, signal }: HttpRequest): Promise<HttpAnswer> {
-  const range = query.has('begin_time') ? rangeIn(query) : { begin: wholeIn(query, 'ts'), end: wholeIn(query, 'ts') }
-  const wanted = query.has('address') ? targetIn(query) : undefined
+async function handleDownload(cluster: NodeClusterAccess, { query, signal }: HttpRequest): Promise<HttpResponse> {
+  const range = query.has('begin_time')
+    ? rangeParams(query)
+    : { begin: integerParam(query, 'ts'), end: integerParam(query, 'ts') }
+  const filter = query.has('address') ? targetParams(query) : undefined
   const targets = targetProfiles(await listedStores(cluster, range, signal)).filter(
     ({ kind, store, error }) =>
-      error === '' && (wanted === undefined || (kind === wanted.kind && store.address === wanted.address)),
+      error === '' && (filter === undefined || (kind === filter.kind && store.address === filter.address)),
   )
-  if (targets.length === 0) throw new Error('no profiles are stored for this time: group_profiles lists the available times')
+  if (targets.length === 0)
+    throw new Error('no profiles are stored for this time: group_profiles lists the available times')
   const { profileArchive } = await import('./profile-archive.ts')
   const body = await profileArchive(dataOf(cluster, targets, signal))
   const headers = { 'content-disposition': `attachment; filename="profiles-${range.begin}.zip"` }
@@ -102,56 +112,61 @@ async function* dataOf(cluster: NodeClusterAccess, targets: readonly TargetProfi
   }
 }
 
-async function answerComponents(cluster: NodeClusterAccess, { signal }: HttpRequest): Promise<HttpAnswer> {
+async function handleComponents(cluster: NodeClusterAccess, { signal }: HttpRequest): Promise<HttpResponse> {
   const components = (await clusterStores(cluster, signal)).map(({ address, status_address = '' }) => {
     const { host, port } = parseAddress(address)!
     return { name: 'tikv', ip: host, port, status_port: parseAddress(status_address)?.port ?? 0 }
   })
-  return jsonAnswer(200, components)
+  return jsonResponse(200, components)
 }
 
 /** Estimates the size of one day of profiles from those of the last hour. */
-async function answerSize(cluster: NodeClusterAccess, { signal }: HttpRequest, clock: Clock): Promise<HttpAnswer> {
+async function handleEstimateSize(
+  cluster: NodeClusterAccess,
+  { signal }: HttpRequest,
+  clock: Clock,
+): Promise<HttpResponse> {
   const now = Math.floor(clock.unixMs() / 1000)
   const stores = await listedStores(cluster, { begin: now - 3600, end: now }, signal)
-  let bytesADay = 0
+  let bytesPerDay = 0
   for (const { profiles } of stores) {
     const recent = profiles.filter(({ durationMs }) => durationMs < 3_600_000)
     const seconds = recent.reduce((sum, { kind, thread, durationMs }) => {
       return kind === 'cpu' && thread === 'main' ? sum + durationMs / 1000 : sum
     }, 0)
     const byteCount = recent.reduce((sum, each) => sum + each.byteCount, 0)
-    if (seconds > 0) bytesADay += (byteCount / seconds) * daySeconds
+    if (seconds > 0) bytesPerDay += (byteCount / seconds) * daySeconds
   }
-  return jsonAnswer(200, { instance_count: stores.length, profile_size: Math.round(bytesADay) })
+  return jsonResponse(200, { instance_count: stores.length, profile_size: Math.round(bytesPerDay) })
 }
 
-async function answerConfig(cluster: NodeClusterAccess, { method, body, signal }: HttpRequest): Promise<HttpAnswer> {
-  if (method !== 'POST') return jsonAnswer(200, await profilingReport(cluster, signal))
+async function handleConfig(cluster: NodeClusterAccess, { method, body, signal }: HttpRequest): Promise<HttpResponse> {
+  if (method !== 'POST') return jsonResponse(200, await profilingReport(cluster, signal))
   await changeProfiling(cluster, body, signal)
-  return jsonAnswer(200, { status: 'ok' })
+  return jsonResponse(200, { status: 'ok' })
 }
 
-function rangeIn(query: URLSearchParams): SecondsRange {
-  const range = { begin: wholeIn(query, 'begin_time'), end: wholeIn(query, 'end_time') }
+function rangeParams(query: URLSearchParams): SecondsRange {
+  const range = { begin: integerParam(query, 'begin_time'), end: integerParam(query, 'end_time') }
   if (range.end - range.begin > maxSeconds) throw new Error('the time range is too large: the maximum is 2 hours')
   return range
 }
 
-function wholeIn(query: URLSearchParams, name: string): number {
+function integerParam(query: URLSearchParams, name: string): number {
   const text = query.get(name)
   if (text === null) throw new Error(`need param ${name}`)
   if (!/^\d{1,11}$/.test(text)) throw new Error(`${name} must be an integer, got ${text}`)
   return Number(text)
 }
 
-function targetIn(query: URLSearchParams): { readonly kind: TargetKind; readonly address: string } {
+function targetParams(query: URLSearchParams): { readonly kind: TargetKind; readonly address: string } {
   const [kind, component, address] = ['profile_type', 'component', 'address'].map((name) => {
     const text = query.get(name)
     if (text === null) throw new Error(`need param ${name}`)
     return text
   }) as [string, string, string]
-  if (!Object.hasOwn(targetKinds, kind)) throw new Error(`profile_type must be one of ${Object.keys(targetKinds).join(', ')}`)
+  if (!Object.hasOwn(targetKinds, kind))
+    throw new Error(`profile_type must be one of ${Object.keys(targetKinds).join(', ')}`)
   if (component !== 'tikv') throw new Error(`component must be tikv, got ${component}`)
   return { kind: kind as TargetKind, address }
 }

@@ -1,7 +1,7 @@
-import type { HttpAnswer } from '@stratakv/core'
+import type { HttpResponse } from '@stratakv/core'
 import type { ClusterAccess } from '@stratakv/dashboard'
 import { textOf } from '../cluster-access.ts'
-import type { PdStore, PdStores } from '../pd-http/pd-answers.ts'
+import type { PdStore, PdStores } from '../pd-http/pd-responses.ts'
 import type { ProfilesReport } from '../profiles-http.ts'
 import { type ListedStore, type TargetProfile, targetKinds } from './profile-groups.ts'
 
@@ -13,9 +13,9 @@ export interface SecondsRange {
 
 /** Returns all stores that are not tombstones. @throws if PD is unreachable */
 export async function clusterStores(cluster: ClusterAccess, signal?: AbortSignal): Promise<PdStore['store'][]> {
-  const answer = await cluster.askPlacementDriver('/pd/api/v1/stores', signal)
-  if (answer.status !== 200) throw new Error(`failed to list stores from PD: ${textOf(answer).trim()}`)
-  const { stores } = JSON.parse(textOf(answer)) as PdStores
+  const response = await cluster.requestPlacementDriver('/pd/api/v1/stores', signal)
+  if (response.status !== 200) throw new Error(`failed to list stores from PD: ${textOf(response).trim()}`)
+  const { stores } = JSON.parse(textOf(response)) as PdStores
   return (stores ?? []).map(({ store }) => store).filter((store) => store.state_name !== 'Tombstone')
 }
 
@@ -29,10 +29,10 @@ export async function listedStores(
   const listed = await Promise.all(
     (await clusterStores(cluster, signal)).map(async ({ id, address }): Promise<ListedStore | undefined> => {
       try {
-        const answer = await cluster.askStore(id, path, signal)
-        if (answer.status === 501) return undefined
-        if (answer.status !== 200) return { id, address, profiles: [], failure: textOf(answer).trim() }
-        return { id, address, ...(JSON.parse(textOf(answer)) as ProfilesReport) }
+        const response = await cluster.requestStore(id, path, signal)
+        if (response.status === 501) return undefined
+        if (response.status !== 200) return { id, address, profiles: [], failure: textOf(response).trim() }
+        return { id, address, ...(JSON.parse(textOf(response)) as ProfilesReport) }
       } catch (error) {
         signal?.throwIfAborted()
         return { id, address, profiles: [], failure: error instanceof Error ? error.message : String(error) }
@@ -47,11 +47,11 @@ export function targetData(
   cluster: ClusterAccess,
   { kind, ts, store }: Pick<TargetProfile, 'kind' | 'ts' | 'store'>,
   signal?: AbortSignal,
-): Promise<HttpAnswer> {
+): Promise<HttpResponse> {
   const at = ts * 1000
   const path =
     kind === 'goroutine'
       ? `/profiles/data?kind=activity&thread=main&at=${at}&duration=0`
       : `/profiles/merged?kind=${targetKinds[kind]}&from=${at}&to=${at + 1}`
-  return cluster.askStore(store.id, path, signal)
+  return cluster.requestStore(store.id, path, signal)
 }

@@ -59,9 +59,9 @@ export function targetProfiles(stores: readonly ListedStore[]): TargetProfile[] 
     if (failure === undefined) return []
     return [...times].flatMap((ts) => kinds.map((kind) => ({ ts, seconds: 0, kind, store, error: failure })))
   })
-  const byPlace = (left: TargetProfile, right: TargetProfile) =>
+  const byTimeAndAddress = (left: TargetProfile, right: TargetProfile) =>
     right.ts - left.ts || (left.store.address < right.store.address ? -1 : 1)
-  return [...found, ...missing].sort(byPlace)
+  return [...found, ...missing].sort(byTimeAndAddress)
 }
 
 /** Omits an hourly rollup while the profiles that it was merged from still exist. */
@@ -74,7 +74,7 @@ function withoutRepeatedHours(entries: readonly ProfileEntry[]): readonly Profil
 /** NgMonitoring's states for the profiles of an interval. */
 export type GroupState = 'finished' | 'finished_with_error' | 'failed'
 
-export function groupState(targets: readonly Pick<TargetProfile, 'error'>[]): GroupState {
+function groupState(targets: readonly Pick<TargetProfile, 'error'>[]): GroupState {
   const failedCount = targets.filter(({ error }) => error !== '').length
   if (failedCount === 0) return 'finished'
   return failedCount === targets.length ? 'failed' : 'finished_with_error'

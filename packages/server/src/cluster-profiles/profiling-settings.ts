@@ -30,8 +30,8 @@ export async function profilingReport(cluster: NodeClusterAccess, signal?: Abort
   let failure = new Error('the cluster has no store')
   for (const { id } of await clusterStores(cluster, signal)) {
     try {
-      const answer = await cluster.askStore(id, '/config', signal)
-      const { enable, interval, retention } = (JSON.parse(textOf(answer)) as StoreConfig)['continuous-profiling']
+      const response = await cluster.requestStore(id, '/config', signal)
+      const { enable, interval, retention } = (JSON.parse(textOf(response)) as StoreConfig)['continuous-profiling']
       const secondsOf = (text: string) => (parseDuration(text) ?? 0) / 1000
       return {
         continuous_profiling: {
@@ -62,8 +62,8 @@ export async function changeProfiling(cluster: NodeClusterAccess, body: string, 
   const failures = await Promise.all(
     stores.map(async ({ id }) => {
       try {
-        const answer = await cluster.changeStore(id, '/config', changes, signal)
-        return answer.status === 200 ? [] : [`store ${id}: ${textOf(answer).trim()}`]
+        const response = await cluster.postToStore(id, '/config', changes, signal)
+        return response.status === 200 ? [] : [`store ${id}: ${textOf(response).trim()}`]
       } catch (error) {
         return [`store ${id}: ${error instanceof Error ? error.message : String(error)}`]
       }
@@ -74,8 +74,8 @@ export async function changeProfiling(cluster: NodeClusterAccess, body: string, 
 
 /** Translates a request body into config changes. */
 function changesIn(body: string): Record<string, unknown> {
-  const asked: unknown = JSON.parse(body)
-  const { continuous_profiling: settings, ...others } = (asked ?? {}) as Record<string, unknown>
+  const requested: unknown = JSON.parse(body)
+  const { continuous_profiling: settings, ...others } = (requested ?? {}) as Record<string, unknown>
   const [unknown] = Object.keys(others)
   if (unknown !== undefined) throw new Error(`config ${unknown} cannot be changed here`)
   if (typeof settings !== 'object' || settings === null) throw new Error('continuous_profiling must be an object')

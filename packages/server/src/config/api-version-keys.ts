@@ -1,4 +1,4 @@
-import { duration, flag, oneOf, whole } from './key-kinds.ts'
+import { duration, flag, integer, oneOf } from './key-types.ts'
 
 /** Config keys for the storage format of raw data. */
 export const apiVersionKeys = {
@@ -30,12 +30,12 @@ export const causalTsKeys = {
     '1ms',
     'How long the prefetched timestamps should last for raw writes if PD is unreachable. TiKV has had this key since 6.5.',
   ),
-  'causal-ts.renew-batch-min-size': whole(
+  'causal-ts.renew-batch-min-size': integer(
     100,
     { min: 1, max: 200_000 },
     'Minimum number of timestamps fetched per batch.',
   ),
-  'causal-ts.renew-batch-max-size': whole(
+  'causal-ts.renew-batch-max-size': integer(
     8192,
     { min: 1, max: 200_000 },
     'Maximum number of timestamps fetched per batch. TiKV has had this key since 6.3; earlier versions use 200000.',

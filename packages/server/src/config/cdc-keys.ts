@@ -1,4 +1,4 @@
-import { duration, size, whole } from './key-kinds.ts'
+import { duration, integer, size } from './key-types.ts'
 
 /** Config keys for change data capture (CDC). */
 export const cdcKeys = {
@@ -7,12 +7,12 @@ export const cdcKeys = {
     '1ms',
     'Interval between resolved timestamps sent to CDC subscribers while there are no writes. After a write, one is sent within milliseconds, so ordered streams are not delayed. TiKV always waits for the full interval.',
   ),
-  'cdc.incremental-scan-concurrency': whole(
+  'cdc.incremental-scan-concurrency': integer(
     6,
     { min: 1, max: 1024 },
     'Maximum number of concurrent incremental scans for new subscriptions.',
   ),
-  'cdc.incremental-scan-concurrency-limit': whole(
+  'cdc.incremental-scan-concurrency-limit': integer(
     10_000,
     { min: 1, max: 1_000_000 },
     'Maximum number of running and queued incremental scans. Further subscriptions are rejected until there is capacity. Newer TiKV versions also have this key.',

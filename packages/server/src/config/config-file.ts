@@ -6,7 +6,7 @@ import { ConfigFileError } from './errors.ts'
 import type { ConfigChanges, LoadConfig, SaveConfig } from './live-config.ts'
 
 /** Returns a function that atomically writes changes to a TOML file, preserving comments, order and all other keys. */
-export function savingTo(path: string): SaveConfig {
+export function configFileSaver(path: string): SaveConfig {
   return async (changes) => {
     try {
       await replaceFile(path, changedToml(path, await readFile(path, 'utf8'), changes))
@@ -18,7 +18,7 @@ export function savingTo(path: string): SaveConfig {
 }
 
 /** Returns a function that reads the configuration in a TOML file. */
-export function loadingFrom(path: string): LoadConfig {
+export function configFileLoader(path: string): LoadConfig {
   return async () => {
     const source = await readFile(path, 'utf8').catch((cause: Error) => {
       throw new ConfigFileError(path, cause.message, { cause })

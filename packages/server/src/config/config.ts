@@ -2,7 +2,7 @@ import { checkArgument, InvalidArgumentError, is } from '@stratakv/core'
 import { distance } from 'fastest-levenshtein'
 import { parse as parseToml, stringify as stringifyToml, TomlError } from 'smol-toml'
 import { ConfigFileError, ConfigValueError, ConfigValuesError } from './errors.ts'
-import type { ConfigKey } from './key-kinds.ts'
+import type { ConfigKey } from './key-types.ts'
 import { type Config, type ConfigKeyName, configKeys } from './keys.ts'
 import { checkRelatedKeys, relatedDefaults } from './related-keys.ts'
 
@@ -62,7 +62,7 @@ export function checkConfig(values: ReadonlyMap<string, unknown>): CheckedConfig
   }
   if (errors.length > 1) throw new ConfigValuesError(errors)
   if (errors[0] !== undefined) throw errors[0]
-  return { config: related(config as unknown as Config, (key) => values.has(key)), unknownKeys }
+  return { config: resolveDependentKeys(config as unknown as Config, (key) => values.has(key)), unknownKeys }
 }
 
 /**
@@ -80,7 +80,7 @@ export function completeConfig(given: Partial<Config>): Config {
     if (typeof value === 'object') config[name] = Array.isArray(value) ? [...value] : { ...value }
     else if (value !== undefined) config[name] = value
   }
-  return related(config as unknown as Config, (key) => given[key] !== undefined)
+  return resolveDependentKeys(config as unknown as Config, (key) => given[key] !== undefined)
 }
 
 /** Also matches security settings in the wrong section, which would otherwise leave TLS off with only a warning. */
@@ -129,14 +129,15 @@ function checkValue(name: string, value: unknown): void {
   const key = keyOf(name)
   // A duration is a number in `Config` and a string in the file. `parse` validates the string form.
   const parsed = key.parse(name, typeof value === typeof key.default ? key.show(value) : value)
-  if (parsed !== value) throw new ConfigValueError(name, value, `an integer number of bytes or milliseconds, such as ${parsed}`)
+  if (parsed !== value)
+    throw new ConfigValueError(name, value, `an integer number of bytes or milliseconds, such as ${parsed}`)
 }
 
 /** Sets and checks the keys that depend on others. @throws ConfigValueError */
-function related(config: Config, isGiven: (key: ConfigKeyName) => boolean): Config {
-  const whole = { ...config, ...relatedDefaults(config, isGiven) }
-  checkRelatedKeys(whole)
-  return whole
+function resolveDependentKeys(config: Config, isGiven: (key: ConfigKeyName) => boolean): Config {
+  const resolved = { ...config, ...relatedDefaults(config, isGiven) }
+  checkRelatedKeys(resolved)
+  return resolved
 }
 
 function suggestion(nearest: ConfigKeyName | undefined): string {

@@ -1,5 +1,5 @@
 import { ConfigValueError } from './errors.ts'
-import { type ConfigKey, duration, flag, hostNames, oneOf } from './key-kinds.ts'
+import { type ConfigKey, duration, flag, hostNames, oneOf } from './key-types.ts'
 
 /** A shorter token could be guessed. */
 const minTokenLength = 16

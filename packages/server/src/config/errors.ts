@@ -9,13 +9,13 @@ export class ConfigValueError extends StrataError {
   /** The invalid value, as JSON. */
   readonly got: string
   /** Description of the values that the key allows. */
-  readonly takes: string
-  constructor(key: string, got: unknown, takes: string) {
+  readonly expected: string
+  constructor(key: string, got: unknown, expected: string) {
     const shown = showValue(got)
-    super(`invalid value ${shown} for configuration key ${key}: expected ${takes}`)
+    super(`invalid value ${shown} for configuration key ${key}: expected ${expected}`)
     this.key = key
     this.got = shown
-    this.takes = takes
+    this.expected = expected
   }
 }
 

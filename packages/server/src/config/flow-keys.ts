@@ -1,4 +1,4 @@
-import { flag, oneOf, size, whole } from './key-kinds.ts'
+import { flag, integer, oneOf, size } from './key-types.ts'
 
 /** Values of `storage.flow-control.policy`. */
 export type FlowPolicyName = 'adaptive' | 'tikv-6.1'
@@ -14,12 +14,12 @@ export const flowKeys = {
     ['adaptive', 'tikv-6.1'],
     'The throttling algorithm. adaptive: matches the write rate to the compaction rate. tikv-6.1: the algorithm of TiKV 6.1. TiKV does not have this key.',
   ),
-  'storage.flow-control.memtables-threshold': whole(
+  'storage.flow-control.memtables-threshold': integer(
     5,
     { min: 1, max: 1_000 },
     'Number of immutable memtables waiting to be flushed at which throttling starts. Not used by the adaptive policy.',
   ),
-  'storage.flow-control.l0-files-threshold': whole(
+  'storage.flow-control.l0-files-threshold': integer(
     20,
     { min: 1, max: 10_000 },
     'Number of level 0 files at which throttling starts. It is lowered automatically to stay below the write stall threshold of the engine.',

@@ -16,8 +16,8 @@ export interface MachineAddresses {
 }
 
 /** This node cannot determine which address in `embedded-pd.join` is its own. */
-export class JoinPlaceError extends StrataError {
-  readonly code = 'SERVER_JOIN_PLACE'
+export class JoinAddressError extends StrataError {
+  readonly code = 'SERVER_JOIN_ADDRESS'
   readonly join: readonly string[]
   constructor(join: readonly string[], reason: string) {
     super(
@@ -41,20 +41,20 @@ export async function nodeConfig(given: Partial<Config>): Promise<Config> {
  * A node listed by host name listens on all interfaces, because a name can resolve to several of them, or locally to a
  * loopback address.
  *
- * @throws JoinPlaceError, ConfigValueError
+ * @throws JoinAddressError, ConfigValueError
  */
 export async function joinedConfig(config: Config, machine: MachineAddresses): Promise<Config> {
-  const place = await ownPlace(config, machine)
-  const { host, port } = parseAddress(place)!
-  const listed = { ...config, 'embedded-pd.advertise-addr': place }
-  if (isLoopback(place)) {
+  const ownAddress = await findOwnAddress(config, machine)
+  const { host, port } = parseAddress(ownAddress)!
+  const listed = { ...config, 'embedded-pd.advertise-addr': ownAddress }
+  if (isLoopback(ownAddress)) {
     const isMapped = config['embedded-pd.advertise-addr'] !== ''
-    return isMapped ? listed : { ...listed, 'embedded-pd.addr': place }
+    return isMapped ? listed : { ...listed, 'embedded-pd.addr': ownAddress }
   }
-  const listensAt = isIP(host) === 0 ? '0.0.0.0' : host
-  const reached = { ...listed, ...reachedStatus(config, host, listensAt) }
-  const pdAddress = isLoopback(config['embedded-pd.addr']) ? withHost(listensAt, port) : config['embedded-pd.addr']
-  if (!isLoopback(config['server.addr'])) return { ...reached, 'embedded-pd.addr': pdAddress }
+  const listenHost = isIP(host) === 0 ? '0.0.0.0' : host
+  const reachable = { ...listed, ...reachableStatusConfig(config, host, listenHost) }
+  const pdAddress = isLoopback(config['embedded-pd.addr']) ? withHost(listenHost, port) : config['embedded-pd.addr']
+  if (!isLoopback(config['server.addr'])) return { ...reachable, 'embedded-pd.addr': pdAddress }
   const storePort = parseAddress(config['server.addr'])!.port
   if (storePort === 0 && isIP(host) === 0) {
     throw new ConfigValueError(
@@ -64,9 +64,9 @@ export async function joinedConfig(config: Config, machine: MachineAddresses): P
     )
   }
   return {
-    ...reached,
+    ...reachable,
     'embedded-pd.addr': pdAddress,
-    'server.addr': withHost(listensAt, storePort),
+    'server.addr': withHost(listenHost, storePort),
     'server.advertise-addr': config['server.advertise-addr'] || (storePort === 0 ? '' : withHost(host, storePort)),
   }
 }
@@ -75,25 +75,25 @@ export async function joinedConfig(config: Config, machine: MachineAddresses): P
  * Makes the status port reachable for the other nodes, whose dashboards show this node too. Privileged endpoints then
  * require the token.
  */
-function reachedStatus(config: Config, host: string, listensAt: string): Partial<Config> {
+function reachableStatusConfig(config: Config, host: string, listenHost: string): Partial<Config> {
   const status = config['server.status-addr']
   if (status === '' || !isLoopback(status)) return {}
   const { port } = parseAddress(status)!
   // With port 0, the port to advertise is not known yet.
-  const told = port === 0 ? '' : withHost(host, port)
+  const advertised = port === 0 ? '' : withHost(host, port)
   return {
-    'server.status-addr': withHost(listensAt, port),
-    'server.advertise-status-addr': config['server.advertise-status-addr'] || told,
+    'server.status-addr': withHost(listenHost, port),
+    'server.advertise-status-addr': config['server.advertise-status-addr'] || advertised,
   }
 }
 
 /** Finds this node's address in the join list. */
-async function ownPlace(config: Config, machine: MachineAddresses): Promise<string> {
+async function findOwnAddress(config: Config, machine: MachineAddresses): Promise<string> {
   const join = config['embedded-pd.join']
   const advertised = config['embedded-pd.advertise-addr']
   if (advertised !== '') {
     if (join.includes(advertised)) return advertised
-    throw new JoinPlaceError(join, `embedded-pd.advertise-addr is ${advertised}, which is not in the list`)
+    throw new JoinAddressError(join, `embedded-pd.advertise-addr is ${advertised}, which is not in the list`)
   }
   if (join.includes(config['embedded-pd.addr'])) return config['embedded-pd.addr']
   const own: string[] = []
@@ -102,13 +102,14 @@ async function ownPlace(config: Config, machine: MachineAddresses): Promise<stri
     const ips = isIP(host) === 0 ? await machine.resolve(host) : [host]
     if (ips.some((ip) => machine.own.has(ip) || isLoopback(withHost(ip, 0)))) own.push(address)
   }
-  if (own.length === 0) throw new JoinPlaceError(join, `this machine has the addresses ${[...machine.own].join(', ')}`)
+  if (own.length === 0)
+    throw new JoinAddressError(join, `this machine has the addresses ${[...machine.own].join(', ')}`)
   // Several nodes on one machine differ by their ports.
   const { port } = parseAddress(config['embedded-pd.addr'])!
-  const [place, ...others] = own.length === 1 ? own : own.filter((address) => parseAddress(address)!.port === port)
-  if (place === undefined || others.length > 0)
-    throw new JoinPlaceError(join, `${own.join(' and ')} are on this machine`)
-  return place
+  const [ownAddress, ...others] = own.length === 1 ? own : own.filter((address) => parseAddress(address)!.port === port)
+  if (ownAddress === undefined || others.length > 0)
+    throw new JoinAddressError(join, `${own.join(' and ')} are on this machine`)
+  return ownAddress
 }
 
 function withHost(host: string, port: number): string {

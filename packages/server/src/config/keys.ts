@@ -9,14 +9,14 @@ import {
   duration,
   durationOrMs,
   flag,
+  integer,
   labels,
   names,
   oneOf,
   optionalPath,
   path,
   size,
-  whole,
-} from './key-kinds.ts'
+} from './key-types.ts'
 import { placementKeys } from './placement-keys.ts'
 import { profilingKeys } from './profiling-keys.ts'
 import { raftKeys } from './raft-keys.ts'
@@ -47,9 +47,13 @@ export const configKeys = {
     'Path of the log file. It is rotated when full, to a name such as tikv-2026-11-25T22-28-14.123.log.',
     { whenEmpty: 'standard error' },
   ),
-  'log.file.max-size': whole(300, { min: 0, max: 1_048_576 }, 'Maximum size of the log file in MiB. 0 = no limit.'),
-  'log.file.max-days': whole(0, { min: 0, max: 36_500 }, 'Days after which rotated log files are deleted. 0 = never.'),
-  'log.file.max-backups': whole(
+  'log.file.max-size': integer(300, { min: 0, max: 1_048_576 }, 'Maximum size of the log file in MiB. 0 = no limit.'),
+  'log.file.max-days': integer(
+    0,
+    { min: 0, max: 36_500 },
+    'Days after which rotated log files are deleted. 0 = never.',
+  ),
+  'log.file.max-backups': integer(
     0,
     { min: 0, max: 1_000_000 },
     'Maximum number of rotated log files. The oldest are deleted first. 0 = no limit.',
@@ -85,7 +89,7 @@ export const configKeys = {
     '0s',
     'Maximum time that a node spends at shutdown on transferring its leaders and finishing in-flight commands. Newer TiKV versions also have this key, with a default of 20s.',
   ),
-  'server.grpc-concurrent-stream': whole(
+  'server.grpc-concurrent-stream': integer(
     1024,
     { min: 1, max: 65_535 },
     'Maximum number of concurrent gRPC calls per connection. Further calls are queued in the client.',
@@ -95,28 +99,24 @@ export const configKeys = {
     { min: '1MiB', max: '1GiB' },
     'Maximum size of a request. TiKV has no limit; this one keeps a client from exhausting memory.',
   ),
-  'server.batch-in-flight-max': whole(
+  'server.batch-in-flight-max': integer(
     8192,
     { min: 128, max: 1_000_000 },
     'Maximum number of in-flight commands per BatchCommands stream. At the limit, the server stops reading the stream until some complete. TiKV does not have this key.',
   ),
 
-  'server.raft-client-queue-size': whole(
+  'server.raft-client-queue-size': integer(
     8192,
     { min: 1, max: 1_000_000 },
     'Maximum number of Raft messages queued for one store. Further messages are dropped, and Raft resends them later.',
   ),
-  'server.raft-msg-max-batch-size': whole(
-    128,
-    { min: 1, max: 8192 },
-    'Maximum number of Raft messages per batch.',
-  ),
-  'server.concurrent-send-snap-limit': whole(
+  'server.raft-msg-max-batch-size': integer(128, { min: 1, max: 8192 }, 'Maximum number of Raft messages per batch.'),
+  'server.concurrent-send-snap-limit': integer(
     32,
     { min: 1, max: 1024 },
     'Maximum number of Raft snapshots sent concurrently.',
   ),
-  'server.concurrent-recv-snap-limit': whole(
+  'server.concurrent-recv-snap-limit': integer(
     32,
     { min: 1, max: 1024 },
     'Maximum number of Raft snapshots received concurrently.',
@@ -140,7 +140,7 @@ export const configKeys = {
   ),
   ...apiVersionKeys,
   'storage.max-key-size': size('8KiB', { min: '1B', max: '64KiB' }, 'Maximum size of a key in a write.'),
-  'storage.scheduler-concurrency': whole(
+  'storage.scheduler-concurrency': integer(
     524_288,
     { min: 1, max: 16_777_216 },
     'Number of latch slots. Writes to two keys that share a slot wait for each other.',
@@ -157,11 +157,7 @@ export const configKeys = {
     { min: '0B' },
     'Writes of new data are rejected when free disk space falls below this. Reads, deletes and commits still work. TiKV reserves 5 GB; this default is small so that a node can run on a laptop. 0 = disabled.',
   ),
-  'storage.block-cache.capacity': size(
-    '128MiB',
-    { min: '1MiB' },
-    'Size of the cache for uncompressed LevelDB blocks.',
-  ),
+  'storage.block-cache.capacity': size('128MiB', { min: '1MiB' }, 'Size of the cache for uncompressed LevelDB blocks.'),
 
   ...raftKeys,
   ...resolvedTsKeys,
@@ -242,7 +238,7 @@ export const configKeys = {
   'embedded-pd.join': addresses(
     'Embedded PD addresses of all nodes of the cluster, including this one. Use the same list on every node. The members form one PD cluster, which is available while a majority of them is. [] = the embedded PD has a single member.',
   ),
-  'embedded-pd.key-heat-interval': duration(
+  'embedded-pd.key-visualizer-interval': duration(
     '1m',
     '1s',
     'Time span of one column of the Key Visualizer heatmap. Older columns are merged; with one-minute columns the history covers 5 weeks. Regions must send heartbeats at least this often: see raftstore.pd-heartbeat-tick-interval.',

@@ -59,7 +59,7 @@ export class LiveConfig {
   /** Saves are serialized, so that concurrent changes do not overwrite each other in the file. */
   #saving: Promise<void> = Promise.resolve()
 
-  readonly #followers: ((config: Config) => void)[] = []
+  readonly #listeners: ((config: Config) => void)[] = []
 
   /** Without `save` and `load` there is no config file, and changes are lost at restart. */
   constructor(config: Config, save?: SaveConfig, load?: LoadConfig) {
@@ -77,9 +77,9 @@ export class LiveConfig {
   }
 
   /** Calls `listener` after each change, for components that cache values. */
-  follow(follower: (config: Config) => void): void {
-    checkArgument('listener', follower, is.function)
-    this.#followers.push(follower)
+  onChange(listener: (config: Config) => void): void {
+    checkArgument('listener', listener, is.function)
+    this.#listeners.push(listener)
   }
 
   /**
@@ -99,7 +99,7 @@ export class LiveConfig {
 
   #replace(config: Config): void {
     this.#current = config
-    for (const follower of this.#followers) follower(config)
+    for (const listener of this.#listeners) listener(config)
   }
 
   /**
@@ -111,7 +111,7 @@ export class LiveConfig {
     checkArgument('values', values, is.record)
     const next: Record<string, unknown> = {}
     const changes = new Map<ConfigKeyName, unknown>()
-    const refusals: string[] = []
+    const rejections: string[] = []
     for (const [key, value] of Object.entries(values)) {
       try {
         if (!isOnline(key)) throw new ConfigChangeError(`configuration key ${key} cannot be changed online`)
@@ -119,16 +119,16 @@ export class LiveConfig {
         changes.set(key, configKeys[key].show(next[key] as never))
       } catch (error) {
         if (!(error instanceof StrataError)) throw error
-        refusals.push(error.message)
+        rejections.push(error.message)
       }
     }
     const changed: Config = { ...this.#current, ...next }
     try {
       checkRelatedKeys(changed)
     } catch (error) {
-      refusals.push((error as Error).message)
+      rejections.push((error as Error).message)
     }
-    if (refusals.length > 0) throw new ConfigChangeError(refusals.join('\n'))
+    if (rejections.length > 0) throw new ConfigChangeError(rejections.join('\n'))
     this.#replace(changed)
     const saved = this.#saving.then(() => this.#save?.(changes))
     this.#saving = saved.catch(() => {})
@@ -136,7 +136,9 @@ export class LiveConfig {
       await saved
     } catch (cause) {
       const reason = cause instanceof Error ? cause.message : String(cause)
-      throw new ConfigNotSavedError(`the change was applied but not saved, and will be lost at restart: ${reason}`, { cause })
+      throw new ConfigNotSavedError(`the change was applied but not saved, and will be lost at restart: ${reason}`, {
+        cause,
+      })
     }
   }
 }

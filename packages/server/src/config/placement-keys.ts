@@ -1,6 +1,6 @@
 import { type PlacementConfig, type PlacementOption, placementOptions } from '@stratakv/pd-scheduler'
 import { ConfigValueError } from './errors.ts'
-import type { ConfigKey } from './key-kinds.ts'
+import type { ConfigKey } from './key-types.ts'
 import { formatDuration } from './quantities.ts'
 
 type Options = typeof placementOptions
@@ -29,10 +29,10 @@ export const placementKeys = {
 function keyOf<T>(option: PlacementOption<T>): ConfigKey<T> {
   return {
     default: option.default,
-    doc: option.isIdle ? `Accepted for compatibility with PD; has no effect. ${option.doc}` : option.doc,
+    doc: option.isIgnored ? `Accepted for compatibility with PD; has no effect. ${option.doc}` : option.doc,
     parse(key, value) {
       const read = option.read(value)
-      if (read === undefined) throw new ConfigValueError(key, value, option.takes)
+      if (read === undefined) throw new ConfigValueError(key, value, option.expected)
       return read
     },
     show: (value) => (option.type === 'duration' ? formatDuration(value as number) : value),

@@ -1,4 +1,4 @@
-import { duration, flag, size, whole } from './key-kinds.ts'
+import { duration, flag, integer, size } from './key-types.ts'
 
 /**
  * Config keys for `@stratakv/profiler`. In TiDB clusters these settings belong to NgMonitoring, which does not read
@@ -15,7 +15,7 @@ export const profilingKeys = {
     'Duration of each stored profile. Intervals are aligned across nodes.',
     '30m',
   ),
-  'continuous-profiling.frequency': whole(
+  'continuous-profiling.frequency': integer(
     23,
     { min: 1, max: 1000 },
     'CPU samples per second. Sampling is continuous, so this yields more samples than the usual 99 Hz for 10 seconds per minute.',

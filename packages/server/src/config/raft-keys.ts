@@ -1,4 +1,4 @@
-import { duration, flag, oneOf, optionalPath, size, whole } from './key-kinds.ts'
+import { duration, flag, integer, oneOf, optionalPath, size } from './key-types.ts'
 
 /**
  * Config keys for replication and the Raft log. Names and defaults are TiKV's, unless the description explains a
@@ -6,8 +6,8 @@ import { duration, flag, oneOf, optionalPath, size, whole } from './key-kinds.ts
  */
 export const raftKeys = {
   'raftstore.raft-base-tick-interval': duration('1s', '10ms', 'Duration of one Raft tick.'),
-  'raftstore.raft-heartbeat-ticks': whole(2, { min: 1, max: 1000 }, 'Heartbeat interval of a Raft leader, in ticks.'),
-  'raftstore.raft-election-timeout-ticks': whole(
+  'raftstore.raft-heartbeat-ticks': integer(2, { min: 1, max: 1000 }, 'Heartbeat interval of a Raft leader, in ticks.'),
+  'raftstore.raft-election-timeout-ticks': integer(
     10,
     { min: 3, max: 10_000 },
     'Election timeout in ticks. The actual timeout is randomized, up to twice this value. It must be the same on all stores and greater than raft-heartbeat-ticks.',
@@ -27,7 +27,7 @@ export const raftKeys = {
     { min: '1KiB', max: '64MiB' },
     'Maximum size of the entries in one append message.',
   ),
-  'raftstore.raft-max-inflight-msgs': whole(
+  'raftstore.raft-max-inflight-msgs': integer(
     256,
     { min: 1, max: 16_384 },
     'Maximum number of in-flight append messages per follower of a region.',
@@ -37,12 +37,12 @@ export const raftKeys = {
     '100ms',
     'Interval between checks for Raft log entries that can be truncated.',
   ),
-  'raftstore.raft-log-gc-threshold': whole(
+  'raftstore.raft-log-gc-threshold': integer(
     50,
     { min: 1, max: 1_000_000 },
     'Minimum number of obsolete entries that triggers Raft log truncation.',
   ),
-  'raftstore.raft-log-gc-count-limit': whole(
+  'raftstore.raft-log-gc-count-limit': integer(
     73_728,
     { min: 1, max: 100_000_000 },
     'Maximum number of entries retained for a lagging follower. Beyond it, the follower receives a Raft snapshot instead.',
@@ -52,12 +52,12 @@ export const raftKeys = {
     { min: '1KiB' },
     'Like raft-log-gc-count-limit, but limits the size of the entries held in memory.',
   ),
-  'raftstore.raft-log-reserve-max-ticks': whole(
+  'raftstore.raft-log-reserve-max-ticks': integer(
     6,
     { min: 1, max: 1_000_000 },
     'Number of checks after which the log is truncated even if raft-log-gc-threshold is not reached.',
   ),
-  'raftstore.merge-max-log-gap': whole(
+  'raftstore.merge-max-log-gap': integer(
     10,
     { min: 1, max: 1_000_000 },
     'Maximum number of entries that a replica may lag behind when a merge of its region starts.',
@@ -87,7 +87,7 @@ export const raftKeys = {
     '10ms',
     'Interval at which obsolete Raft log files are purged.',
   ),
-  'raftstore.store-io-pool-size': whole(
+  'raftstore.store-io-pool-size': integer(
     1,
     { min: 0, max: 16 },
     'Number of Raft log writes that can run asynchronously. 0 = the store waits for each write, the default in TiKV 6.1. The default here is 1, because a single event loop serves everything.',
@@ -111,40 +111,28 @@ export const raftKeys = {
     '10ms',
     'Interval between checks for peers without a leader. The leader of a hibernated region also sends a heartbeat at this interval, and its followers start an election after twice this time without one.',
   ),
-  'raftstore.split-region-check-tick-interval': duration(
-    '10s',
-    '10ms',
-    'Interval between split checks.',
-  ),
+  'raftstore.split-region-check-tick-interval': duration('10s', '10ms', 'Interval between split checks.'),
   'raftstore.region-split-check-diff': size(
     '6MiB',
     { min: '1B' },
     'Amount of data that must be written to a region before its next split check.',
   ),
-  'raftstore.pd-heartbeat-tick-interval': duration(
-    '60s',
-    '1s',
-    'Interval between region heartbeats to PD.',
-  ),
-  'raftstore.pd-store-heartbeat-tick-interval': duration(
-    '10s',
-    '1s',
-    'Interval between store heartbeats to PD.',
-  ),
+  'raftstore.pd-heartbeat-tick-interval': duration('60s', '1s', 'Interval between region heartbeats to PD.'),
+  'raftstore.pd-store-heartbeat-tick-interval': duration('10s', '1s', 'Interval between store heartbeats to PD.'),
 
   'coprocessor.region-max-size': size('144MiB', { min: '1KiB' }, 'A region that is larger than this is split.'),
   'coprocessor.region-split-size': size('96MiB', { min: '1KiB' }, 'Target size of the regions created by a split.'),
-  'coprocessor.region-max-keys': whole(
+  'coprocessor.region-max-keys': integer(
     1_440_000,
     { min: 2, max: 1_000_000_000 },
     'A region with more keys than this is split.',
   ),
-  'coprocessor.region-split-keys': whole(
+  'coprocessor.region-split-keys': integer(
     960_000,
     { min: 1, max: 1_000_000_000 },
     'Target number of keys in the regions created by a split.',
   ),
-  'coprocessor.batch-split-limit': whole(
+  'coprocessor.batch-split-limit': integer(
     10,
     { min: 1, max: 1000 },
     'Maximum number of new regions created by one split.',
@@ -165,7 +153,7 @@ export const raftKeys = {
     { min: '512B', max: '1GiB' },
     'Read block size during recovery.',
   ),
-  'raft-engine.recovery-threads': whole(
+  'raft-engine.recovery-threads': integer(
     4,
     { min: 1, max: 256 },
     'Number of log files read concurrently during recovery.',
@@ -180,11 +168,7 @@ export const raftKeys = {
     { min: '0B' },
     'The log is synced after this many bytes are written, even if no write requests it. 0 = disabled.',
   ),
-  'raft-engine.target-file-size': size(
-    '128MiB',
-    { min: '1KiB', max: '2GiB' },
-    'Size at which a log file is rotated.',
-  ),
+  'raft-engine.target-file-size': size('128MiB', { min: '1KiB', max: '2GiB' }, 'Size at which a log file is rotated.'),
   'raft-engine.purge-threshold': size(
     '10GiB',
     { min: '1KiB' },

@@ -7,8 +7,8 @@ const hard = 'storage.flow-control.hard-pending-compaction-bytes-limit'
 
 const apiVersion = 'storage.api-version'
 const ttl = 'storage.enable-ttl'
-const fewest = 'causal-ts.renew-batch-min-size'
-const most = 'causal-ts.renew-batch-max-size'
+const minBatch = 'causal-ts.renew-batch-min-size'
+const maxBatch = 'causal-ts.renew-batch-max-size'
 
 /** Returns the defaults that depend on other keys, for keys that were not set explicitly. */
 export function relatedDefaults(config: Config, isGiven: (key: ConfigKeyName) => boolean): Partial<Config> {
@@ -31,8 +31,8 @@ export function checkRelatedKeys(config: Config): void {
       `true or no value when ${apiVersion} = 2, because API V2 forces to enable TTL`,
     )
   }
-  if (config[fewest] > config[most]) {
-    throw new ConfigValueError(fewest, config[fewest], `at most the value of ${most}, ${config[most]}`)
+  if (config[minBatch] > config[maxBatch]) {
+    throw new ConfigValueError(minBatch, config[minBatch], `at most the value of ${maxBatch}, ${config[maxBatch]}`)
   }
   if (config['embedded-pd.join'].length > 0 && config['pd.endpoints'].length > 0) {
     throw new ConfigValueError(

@@ -1,4 +1,4 @@
-import { duration, flag } from './key-kinds.ts'
+import { duration, flag } from './key-types.ts'
 
 /** Config keys for the resolved timestamps of `@stratakv/change-feed`. */
 export const resolvedTsKeys = {

@@ -10,13 +10,13 @@ import { readPlacementDriverRecords } from '@stratakv/pd-scheduler'
 import type { Config } from '../config/keys.ts'
 import type { Logger } from '../log/logger.ts'
 import {
-  DamagedMarkerError,
   DataDirectoryClusterError,
   DataDirectoryIncompleteError,
   DataDirectoryInUseError,
   DataDirectoryTooNewError,
   EngineMismatchError,
   ForeignDataDirectoryError,
+  MarkerCorruptionError,
 } from './errors.ts'
 import {
   encodeMarker,
@@ -41,7 +41,7 @@ import { upgradeDirectory } from './upgrade.ts'
  * <data-dir>/profiles/    profiles of the process
  * <data-dir>/history      metric history of the last 3 days
  */
-export const lockName = 'LOCK'
+const lockName = 'LOCK'
 export const engineDirectory = 'kv'
 export const placementDriverDirectory = 'pd'
 export const raftEngineDirectory = 'raft-engine'
@@ -72,12 +72,12 @@ export interface DataDirectoryOptions {
   /** `raft-engine.dir`. If omitted or empty, the Raft log is in the data directory. */
   readonly raftEnginePath?: string | undefined
   /** True if PD runs in another process. Any `pd/` directory is then ignored. */
-  readonly isPlacementDriverElsewhere?: boolean
+  readonly usesExternalPd?: boolean
   /**
    * True if the embedded PD has several members. Its directory may then be missing, because it is restored from the
    * other members. Default: false.
    */
-  readonly isOneOfSeveral?: boolean
+  readonly isMultiMemberPd?: boolean
 }
 
 export interface DataDirectory {
@@ -107,7 +107,7 @@ export interface DataDirectory {
  * written. The marker is written first, so a directory without one is either empty or not a data directory. Both are
  * durable on return. A rejected directory is left unchanged.
  *
- * @throws DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, DamagedMarkerError,
+ * @throws DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, MarkerCorruptionError,
  * EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterError, MetadataCorruptionError, FileIoError
  */
 export async function openDataDirectory(
@@ -122,7 +122,7 @@ export async function openDataDirectory(
   const lock = await lockDirectory(fs, path)
   let marker: Marker
   try {
-    marker = await takeMarker(deps, path, options, missing)
+    marker = await loadOrCreateMarker(deps, path, options, missing)
   } catch (error) {
     await lock.release()
     throw error
@@ -179,11 +179,11 @@ export async function lockDirectory(fs: FileSystem, path: string): Promise<FileL
  * Reads the marker, creating or upgrading it if necessary. `created` lists the directories that were created for
  * `path`.
  */
-async function takeMarker(
+async function loadOrCreateMarker(
   deps: DataDirectoryDeps,
   path: string,
   options: DataDirectoryOptions,
-  made: readonly string[],
+  created: readonly string[],
 ): Promise<Marker> {
   const { fs } = deps
   const { engine, version } = options
@@ -196,7 +196,7 @@ async function takeMarker(
     await writeMarker(fs, path, marker)
     // A new directory is durable only once its parent is synced. This is done even if `path` already existed, because
     // an earlier start may have created it and crashed before this point.
-    for (const directory of new Set([...made, path])) await fs.syncDirectory(parentDirectory(directory))
+    for (const directory of new Set([...created, path])) await fs.syncDirectory(parentDirectory(directory))
     return marker
   }
   const marker = acceptMarker(path, reading, freshMarker(engine, version))
@@ -217,18 +217,18 @@ async function checkParts(
   options: DataDirectoryOptions,
   { parts, clusterId }: { readonly parts: readonly string[]; readonly clusterId: ClusterId },
 ): Promise<void> {
-  const isPdHere = !options.isPlacementDriverElsewhere
+  const isPdEmbedded = !options.usesExternalPd
   for (const part of parts) {
-    if (part === placementDriverDirectory && !isPdHere) continue
+    if (part === placementDriverDirectory && !isPdEmbedded) continue
     const directory = part === raftEngineDirectory ? raftEnginePath(path, options) : `${path}/${part}`
     const isEmpty = await isEmptyOrMissing(fs, directory)
-    if (isEmpty && part === placementDriverDirectory && options.isOneOfSeveral) continue
+    if (isEmpty && part === placementDriverDirectory && options.isMultiMemberPd) continue
     // An engine would treat a missing or empty directory as new and start without data.
     if (isEmpty) throw new DataDirectoryIncompleteError(path, directory, clusterId)
   }
-  if (!isPdHere || !parts.includes(placementDriverDirectory)) return
+  if (!isPdEmbedded || !parts.includes(placementDriverDirectory)) return
   const records = await readPlacementDriverRecords(fs, `${path}/${placementDriverDirectory}`)
-  if (records === undefined && options.isOneOfSeveral) return
+  if (records === undefined && options.isMultiMemberPd) return
   // The directory exists, but PD's metadata file is missing.
   if (records === undefined)
     throw new DataDirectoryIncompleteError(path, `${path}/${placementDriverDirectory}`, clusterId)
@@ -239,9 +239,9 @@ async function checkParts(
  * Returns the marker, or throws the error for a marker that cannot be used.
  *
  * @param replacement suggested in the error for a corrupted marker
- * @throws DataDirectoryTooNewError, ForeignDataDirectoryError, DamagedMarkerError
+ * @throws DataDirectoryTooNewError, ForeignDataDirectoryError, MarkerCorruptionError
  */
-export function acceptMarker(path: string, reading: MarkerReading, instead: Marker): Marker {
+export function acceptMarker(path: string, reading: MarkerReading, replacement: Marker): Marker {
   switch (reading.kind) {
     case 'marker':
       return reading.marker
@@ -250,7 +250,7 @@ export function acceptMarker(path: string, reading: MarkerReading, instead: Mark
     case 'foreign':
       throw new ForeignDataDirectoryError(path, `its ${markerName} file was not written by StrataKV`)
     case 'corrupted':
-      throw new DamagedMarkerError(`${path}/${markerName}`, reading.reason, encodeMarker(instead).trimEnd())
+      throw new MarkerCorruptionError(`${path}/${markerName}`, reading.reason, encodeMarker(replacement).trimEnd())
   }
 }
 

@@ -50,8 +50,8 @@ export class ForeignDataDirectoryError extends StrataError {
 }
 
 /** The marker of the directory cannot be read. The other files were not checked. */
-export class DamagedMarkerError extends StrataError {
-  readonly code = 'SERVER_DAMAGED_MARKER'
+export class MarkerCorruptionError extends StrataError {
+  readonly code = 'SERVER_MARKER_CORRUPTION'
   /** Path of the marker file. */
   readonly path: string
   readonly reason: string
@@ -70,8 +70,8 @@ export class DamagedMarkerError extends StrataError {
 /** The directory was created with a different `storage.engine` than the configured one. */
 export class EngineMismatchError extends StrataError {
   readonly code = 'SERVER_ENGINE_MISMATCH'
-  constructor(directory: string, found: string, wanted: string) {
-    super(`data directory ${directory} was created with storage.engine = "${found}", but "${wanted}" is configured`)
+  constructor(directory: string, found: string, configured: string) {
+    super(`data directory ${directory} was created with storage.engine = "${found}", but "${configured}" is configured`)
   }
 }
 

@@ -59,14 +59,14 @@ export function encodeMarker(marker: Marker): string {
   return `${covered},"crc32":"${checksumOf(new TextEncoder().encode(covered))}"}\n`
 }
 
-const sealPattern = /,"crc32":"([0-9a-f]{8})"\}\n$/
+const checksumPattern = /,"crc32":"([0-9a-f]{8})"\}\n$/
 
 /** Decodes a marker. Pure. From format 2 on, every single flipped bit is detected. */
 export function decodeMarker(bytes: Uint8Array): MarkerReading {
   const text = new TextDecoder().decode(bytes)
-  const seal = sealPattern.exec(text)
+  const trailer = checksumPattern.exec(text)
   // The checksum trailer is ASCII, so its length in bytes is its length in characters.
-  if (seal !== null && checksumOf(bytes.subarray(0, bytes.length - seal[0].length)) !== seal[1]) {
+  if (trailer !== null && checksumOf(bytes.subarray(0, bytes.length - trailer[0].length)) !== trailer[1]) {
     return { kind: 'corrupted', reason: 'its checksum does not match' }
   }
   let fields: Record<string, unknown> | null
@@ -80,7 +80,7 @@ export function decodeMarker(bytes: Uint8Array): MarkerReading {
   if (typeof format !== 'number' || !Number.isSafeInteger(format) || format < 1) {
     return { kind: 'corrupted', reason: 'its format version is missing or invalid' }
   }
-  if (format >= checksummedSince && seal === null) return { kind: 'corrupted', reason: 'its checksum is missing' }
+  if (format >= checksummedSince && trailer === null) return { kind: 'corrupted', reason: 'its checksum is missing' }
   const writer = typeof lastOpenedBy === 'string' ? lastOpenedBy : undefined
   if (format > formatVersion) return { kind: 'too-new', format, lastOpenedBy: writer }
   if (typeof engine !== 'string') return { kind: 'corrupted', reason: 'its engine is missing' }

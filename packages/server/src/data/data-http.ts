@@ -2,36 +2,31 @@ import {
   AssertionError,
   type Clock,
   fromHex,
-  type HttpAnswer,
   type HttpHandler,
   type HttpRequest,
+  type HttpResponse,
   InvalidHexError,
-  jsonAnswer,
+  jsonResponse,
   StrataError,
-  textAnswer,
+  textResponse,
 } from '@stratakv/core'
 import type { ComposedNode, EmbeddedCalls } from '../composed-node.ts'
 import { type DataRequest, dataRequestOf, keyOf, listRequestOf } from './data-request.ts'
 import { DataRequestError } from './errors.ts'
-import { changeKey, describeKey, type KeyList, type KeyReport, listKeys, readValue } from './stored-data.ts'
+import { changeKey, describeKey, listKeys, readValue } from './stored-data.ts'
 
 /** Node properties that every data API response includes. */
-interface DataTerms {
+interface DataCapabilities {
   /** Clusters with API V2 have keyspaces. */
   readonly api_version: string
   /** `dashboard.data-changes` */
   readonly can_change: boolean
 }
 
-/** The body of `GET /dashboard/api/data/keys`. */
-export type KeyListReport = DataTerms & KeyList
-/** The body of `GET /dashboard/api/data/key`. */
-export type KeyDetailReport = DataTerms & KeyReport
-
 const root = '/dashboard/api/data/'
 
 /** Keeps requests to a leaderless region from hanging forever. */
-const maxAnswerMs = 10_000
+const requestTimeoutMs = 10_000
 
 /**
  * Serves the API of the dashboard's Data page, reading from all stores through the embedded client. Keys are
@@ -44,50 +39,52 @@ const maxAnswerMs = 10_000
  *   enabled.
  */
 export function dataHttp(node: ComposedNode): HttpHandler {
-  return (request) => (request.path.startsWith(root) ? answerData(node, request) : undefined)
+  return (request) => (request.path.startsWith(root) ? handleData(node, request) : undefined)
 }
 
-async function answerData(node: ComposedNode, request: HttpRequest): Promise<HttpAnswer | undefined> {
+async function handleData(node: ComposedNode, request: HttpRequest): Promise<HttpResponse | undefined> {
   const name = request.path.slice(root.length)
   if (!['keys', 'key', 'value'].includes(name)) return undefined
-  const limit = timeLimit(node.clock, request.signal)
+  const deadline = createDeadline(node.clock, request.signal)
   try {
-    const about = dataRequestOf(request.query)
-    const calls = about.keyspace === undefined ? node : await node.keyspace(about.keyspace)
+    const target = dataRequestOf(request.query)
+    const calls = target.keyspace === undefined ? node : await node.keyspace(target.keyspace)
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       return name === 'key'
-        ? await change(node, calls, about, request, limit.signal)
-        : textAnswer(405, 'method not allowed: use GET\n')
+        ? await change(node, calls, target, request, deadline.signal)
+        : textResponse(405, 'method not allowed: use GET\n')
     }
-    if (name === 'value') return await download(calls, about, request, limit.signal)
+    if (name === 'value') return await download(calls, target, request, deadline.signal)
     const found =
       name === 'keys'
-        ? await listKeys(calls, listRequestOf(request.query), limit.signal)
-        : await describeKey(calls, about, keyOf(request.query), limit.signal)
-    return jsonAnswer(200, { ...termsOf(node), ...found })
+        ? await listKeys(calls, listRequestOf(request.query), deadline.signal)
+        : await describeKey(calls, target, keyOf(request.query), deadline.signal)
+    return jsonResponse(200, { ...capabilitiesOf(node), ...found })
   } catch (error) {
-    if (limit.signal.aborted) return textAnswer(504, `the stores did not respond within ${maxAnswerMs / 1000} s\n`)
-    if (error instanceof DataRequestError) return textAnswer(400, `${error.message}\n`)
+    if (deadline.signal.aborted)
+      return textResponse(504, `the stores did not respond within ${requestTimeoutMs / 1000} s\n`)
+    if (error instanceof DataRequestError) return textResponse(400, `${error.message}\n`)
     // The stores rejected the request or are unreachable. The page displays the reason.
-    if (error instanceof StrataError && !(error instanceof AssertionError)) return textAnswer(502, `${error.message}\n`)
+    if (error instanceof StrataError && !(error instanceof AssertionError))
+      return textResponse(502, `${error.message}\n`)
     throw error
   } finally {
-    limit.end()
+    deadline.end()
   }
 }
 
-function termsOf({ storage, liveConfig }: ComposedNode): DataTerms {
+function capabilitiesOf({ storage, liveConfig }: ComposedNode): DataCapabilities {
   return { api_version: storage.apiVersion.name, can_change: liveConfig.current['dashboard.data-changes'] }
 }
 
 async function download(
   calls: EmbeddedCalls,
-  about: DataRequest,
+  target: DataRequest,
   { query }: HttpRequest,
   signal: AbortSignal,
-): Promise<HttpAnswer> {
-  const value = await readValue(calls, about, keyOf(query), signal)
-  if (value === undefined) return textAnswer(404, 'the key has no value\n')
+): Promise<HttpResponse> {
+  const value = await readValue(calls, target, keyOf(query), signal)
+  if (value === undefined) return textResponse(404, 'the key has no value\n')
   // Always a download, because the value could be HTML with scripts.
   const headers = { 'content-disposition': 'attachment; filename="value.bin"' }
   return { status: 200, contentType: 'application/octet-stream', body: value, headers }
@@ -96,16 +93,16 @@ async function download(
 async function change(
   node: ComposedNode,
   calls: EmbeddedCalls,
-  about: DataRequest,
+  target: DataRequest,
   { method, query, body }: HttpRequest,
   signal: AbortSignal,
-): Promise<HttpAnswer> {
-  if (method !== 'PUT' && method !== 'DELETE') return textAnswer(405, 'method not allowed: use GET, PUT or DELETE\n')
-  if (!termsOf(node).can_change) {
-    return textAnswer(403, 'the dashboard is read-only: set dashboard.data-changes = true to modify data\n')
+): Promise<HttpResponse> {
+  if (method !== 'PUT' && method !== 'DELETE') return textResponse(405, 'method not allowed: use GET, PUT or DELETE\n')
+  if (!capabilitiesOf(node).can_change) {
+    return textResponse(403, 'the dashboard is read-only: set dashboard.data-changes = true to modify data\n')
   }
-  await changeKey(calls, about, keyOf(query), method === 'DELETE' ? undefined : newValue(body), signal)
-  return jsonAnswer(200, {})
+  await changeKey(calls, target, keyOf(query), method === 'DELETE' ? undefined : newValue(body), signal)
+  return jsonResponse(200, {})
 }
 
 function newValue(body: string): Uint8Array {
@@ -120,11 +117,14 @@ function newValue(body: string): Uint8Array {
 }
 
 /** Aborts after `requestTimeoutMs`, or when the client disconnects. */
-function timeLimit(clock: Clock, gone: AbortSignal | undefined): { readonly signal: AbortSignal; end(): void } {
-  const late = new AbortController()
-  const timer = clock.after(maxAnswerMs, () => late.abort())
+function createDeadline(
+  clock: Clock,
+  clientSignal: AbortSignal | undefined,
+): { readonly signal: AbortSignal; end(): void } {
+  const timeout = new AbortController()
+  const timer = clock.after(requestTimeoutMs, () => timeout.abort())
   return {
-    signal: gone === undefined ? late.signal : AbortSignal.any([late.signal, gone]),
+    signal: clientSignal === undefined ? timeout.signal : AbortSignal.any([timeout.signal, clientSignal]),
     end: () => timer.cancel(),
   }
 }

@@ -19,8 +19,8 @@ export interface ListRequest extends DataRequest {
 }
 
 /** Maximum number of keys per response. */
-export const maxListCount = 500
-const listCountDefault = 50
+const maxListLimit = 500
+const defaultListLimit = 50
 
 /** @throws DataRequestError */
 export function dataRequestOf(query: URLSearchParams): DataRequest {
@@ -31,9 +31,9 @@ export function dataRequestOf(query: URLSearchParams): DataRequest {
 
 /** @throws DataRequestError */
 export function listRequestOf(query: URLSearchParams): ListRequest {
-  const limit = Number(query.get('limit') ?? listCountDefault)
-  if (!Number.isInteger(limit) || limit < 1 || limit > maxListCount) {
-    throw new DataRequestError(`limit must be an integer from 1 to ${maxListCount}`)
+  const limit = Number(query.get('limit') ?? defaultListLimit)
+  if (!Number.isInteger(limit) || limit < 1 || limit > maxListLimit) {
+    throw new DataRequestError(`limit must be an integer from 1 to ${maxListLimit}`)
   }
   return { ...dataRequestOf(query), start: bytesOf(query, 'start'), end: bytesOf(query, 'end'), limit }
 }

@@ -93,7 +93,7 @@ export async function describeKey(
   }
   const { lock, versions } = await calls.versions(key, { signal })
   return {
-    value: reportOf(presentValue({ versions }), maxShownBytes),
+    value: reportOf(currentValue({ versions }), maxShownBytes),
     lock: lock === undefined ? null : { kind: lock.kind, start_ts: String(lock.startTs), primary: toHex(lock.primary) },
     versions: versions.slice(0, maxVersionCount).map(({ kind, startTs, commitTs, value }) => ({
       kind,
@@ -131,7 +131,7 @@ export async function changeKey(
 }
 
 /** Transactions that only locked the key, or were rolled back, have not changed the value. */
-function presentValue({ versions }: Pick<KeyVersions, 'versions'>): Uint8Array | undefined {
+function currentValue({ versions }: Pick<KeyVersions, 'versions'>): Uint8Array | undefined {
   return versions.find(({ kind }) => kind === 'put' || kind === 'delete')?.value
 }
 

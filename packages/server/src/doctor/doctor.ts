@@ -35,13 +35,13 @@ const validOptions = is.object<DoctorOptions>({
  * Examines the data directory of a stopped node, holding its lock so that no node can start. Without `repair`, it
  * changes nothing except for creating the `LOCK` file. Corruption is reported as findings, not thrown.
  *
- * @throws DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, NotThereError, FileIoError
+ * @throws DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, DataDirectoryNotFoundError, FileIoError
  */
 export async function examineDirectory(deps: DoctorDeps, options: DoctorOptions): Promise<DoctorReport> {
   checkArgument('deps', deps, validDeps)
   checkArgument('options', options, validOptions)
   const path = directoryPath(options.directory)
-  await checkOurs(deps.fs, path)
+  await checkIsDataDirectory(deps.fs, path)
   const lock = await lockDirectory(deps.fs, path)
   try {
     const first = await new Examination(deps, path, options).run()
@@ -54,8 +54,8 @@ export async function examineDirectory(deps: DoctorDeps, options: DoctorOptions)
 }
 
 /** The data directory does not exist. */
-export class NotThereError extends StrataError {
-  readonly code = 'DOCTOR_NOT_THERE'
+export class DataDirectoryNotFoundError extends StrataError {
+  readonly code = 'DOCTOR_DIRECTORY_NOT_FOUND'
   readonly directory: string
   constructor(directory: string) {
     super(`${directory} does not exist: specify the data directory with --data-dir`)
@@ -67,9 +67,9 @@ export class NotThereError extends StrataError {
  * Rejects a path that is not a data directory. It runs before locking, which would leave a file in an unrelated
  * directory. A directory with a corrupted or missing marker may still be a data directory.
  */
-async function checkOurs(fs: FileSystem, path: string): Promise<void> {
+async function checkIsDataDirectory(fs: FileSystem, path: string): Promise<void> {
   const status = await fs.stat(path)
-  if (status === undefined) throw new NotThereError(path)
+  if (status === undefined) throw new DataDirectoryNotFoundError(path)
   if (status.kind !== 'directory') throw new ForeignDataDirectoryError(path, 'it is a file')
   const reading = await readMarker(fs, path)
   if (reading?.kind === 'too-new' || reading?.kind === 'foreign') acceptMarker(path, reading, freshMarker('level', ''))

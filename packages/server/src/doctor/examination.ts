@@ -19,7 +19,7 @@ import {
   freshMarker,
   placementDriverDirectory,
 } from '../data-directory/data-directory.ts'
-import { DamagedMarkerError } from '../data-directory/errors.ts'
+import { MarkerCorruptionError } from '../data-directory/errors.ts'
 import { formatVersion, type Marker, markerName, readMarker } from '../data-directory/marker.ts'
 import { type Finding, FindingList } from './finding.ts'
 import { checkLostLogs } from './lost-log-check.ts'
@@ -109,46 +109,45 @@ export class Examination {
   }
 
   async #checkMarker(): Promise<Marker | undefined> {
-    const place = `${this.#path}/${markerName}`
+    const location = `${this.#path}/${markerName}`
     const reading = await readMarker(this.#deps.fs, this.#path)
-    const mendable = { severity: 'error', place, repair: 'rewrite-marker' } as const
+    const repairable = { severity: 'error', location, repair: 'rewrite-marker' } as const
     const advice = 'restore the file from a backup, or rerun with --repair to rebuild it from kv/ and pd/'
     if (reading === undefined) {
-      this.#findings.add({ ...mendable, code: 'MARKER_MISSING', detail: 'the file is missing', advice })
+      this.#findings.add({ ...repairable, code: 'MARKER_MISSING', detail: 'the file is missing', advice })
       return undefined
     }
     let marker: Marker
     try {
       marker = acceptMarker(this.#path, reading, freshMarker('level', this.#options.version))
     } catch (error) {
-      if (!(error instanceof DamagedMarkerError)) throw error
-      this.#findings.add({ ...mendable, code: 'MARKER_DAMAGED', detail: error.reason, advice })
+      if (!(error instanceof MarkerCorruptionError)) throw error
+      this.#findings.add({ ...repairable, code: 'MARKER_CORRUPTED', detail: error.reason, advice })
       return undefined
     }
     if (marker.format < formatVersion) {
       this.#findings.add({
         severity: 'info',
         code: 'FORMAT_OLD',
-        place,
+        location,
         detail: `the directory has format ${marker.format}, this version uses format ${formatVersion}`,
-        advice:
-          'no action needed: the next start upgrades it. Take a backup first if you may need to downgrade',
+        advice: 'no action needed: the next start upgrades it. Take a backup first if you may need to downgrade',
       })
     }
     return marker
   }
 
   async #checkPlacementDriver(isExpected: boolean): Promise<PlacementDriverRecords | undefined> {
-    const place = `${this.#path}/${placementDriverDirectory}`
+    const location = `${this.#path}/${placementDriverDirectory}`
     let records: PlacementDriverRecords | undefined
     try {
-      records = await readPlacementDriverRecords(this.#deps.fs, place)
+      records = await readPlacementDriverRecords(this.#deps.fs, location)
     } catch (error) {
       if (!(error instanceof StrataError) || isUnreadable(error)) throw error
       this.#findings.add({
         severity: 'error',
-        code: 'PD_DAMAGED',
-        place,
+        code: 'PD_CORRUPTED',
+        location,
         detail: error.message,
         advice: restorePdAdvice,
       })
@@ -157,12 +156,12 @@ export class Examination {
     if (records === undefined) {
       if (!isExpected) return undefined
       const detail = 'the PD metadata is missing'
-      this.#findings.add({ severity: 'error', code: 'FOLDER_MISSING', place, detail, advice: restorePdAdvice })
+      this.#findings.add({ severity: 'error', code: 'DIRECTORY_MISSING', location, detail, advice: restorePdAdvice })
     } else if (records.tornBytes > 0) {
       this.#findings.add({
         severity: 'info',
         code: 'PD_TORN_TAIL',
-        place,
+        location,
         detail: `the last record is truncated (${records.tornBytes} bytes), which is normal after a crash`,
         advice: 'no action needed: it was never acknowledged, and the next start removes it',
       })
@@ -171,18 +170,18 @@ export class Examination {
   }
 
   async #checkEngine(): Promise<{ readonly store?: StoreRecords; readonly records?: RecordCounts }> {
-    const place = `${this.#path}/${engineDirectory}`
+    const location = `${this.#path}/${engineDirectory}`
     const { fs, checksum, onProgress } = this.#deps
-    if ((await fs.stat(place)) === undefined || (await fs.list(place)).length === 0) {
+    if ((await fs.stat(location)) === undefined || (await fs.list(location)).length === 0) {
       const detail = 'the KV engine files are missing'
-      this.#findings.add({ severity: 'error', code: 'FOLDER_MISSING', place, detail, advice: restoreKvAdvice })
+      this.#findings.add({ severity: 'error', code: 'DIRECTORY_MISSING', location, detail, advice: restoreKvAdvice })
       return {}
     }
-    const damaged = await inspectLevelFiles({ checksum }, place, (done, total) =>
+    const corrupted = await inspectLevelFiles({ checksum }, location, (done, total) =>
       onProgress?.({ phase: 'files', done, total }),
     )
-    for (const { name, offset, detail, isTail } of damaged) {
-      const at = { place: `${place}/${name}`, detail: `at byte ${offset} ${detail}` }
+    for (const { name, offset, detail, isTail } of corrupted) {
+      const at = { location: `${location}/${name}`, detail: `at byte ${offset} ${detail}` }
       if (isTail && name.endsWith('.log')) {
         const advice =
           'no action needed after a crash or power failure: the truncated part was never acknowledged. Otherwise the disk has lost data: restore a backup'
@@ -190,14 +189,14 @@ export class Examination {
       } else {
         this.#findings.add({
           severity: 'error',
-          code: 'ENGINE_FILE_DAMAGED',
+          code: 'ENGINE_FILE_CORRUPTED',
           ...at,
           advice: name.endsWith('.log') ? `${logAdvice}, ${restoreKvAdvice}` : restoreKvAdvice,
           repair: 'rebuild-engine',
         })
       }
     }
-    return this.#withEngine(place, async (engine, scratch) => {
+    return this.#withEngine(location, async (engine, scratch) => {
       const store = await checkStoreRecords(engine, this.#findings)
       const onRecords = (done: number) => onProgress?.({ phase: 'records', done, total: undefined })
       const records = await new RecordCheck(engine, store.apiVersion, this.#findings, onRecords).run()
@@ -208,14 +207,14 @@ export class Examination {
 
   /** Calls `inspect` with a copy of the engine. LevelDB errors from opening or reading the copy become findings. */
   async #withEngine<T>(
-    place: string,
-    look: (engine: KvEngine, scratch: string) => Promise<T>,
+    location: string,
+    inspect: (engine: KvEngine, scratch: string) => Promise<T>,
   ): Promise<T | Record<string, never>> {
     const scratch = await mkdtemp(join(this.#options.scratchParent ?? tmpdir(), 'stratakv-doctor-'))
     let engine: KvEngine | undefined
     try {
-      engine = await openLevelCopy(place, join(scratch, 'kv'))
-      return await look(engine, scratch)
+      engine = await openLevelCopy(location, join(scratch, 'kv'))
+      return await inspect(engine, scratch)
     } catch (error) {
       // The files were readable earlier, so any error other than a failed copy is about their contents.
       const isCopying = error instanceof NoSpaceError || (error instanceof FileIoError && error.operation === 'copy')
@@ -223,9 +222,9 @@ export class Examination {
       this.#findings.add({
         severity: 'error',
         code: 'ENGINE_CANNOT_OPEN',
-        place,
+        location,
         // Errors mention the temporary copy, but the operator needs the original path.
-        detail: error.message.replaceAll(join(scratch, 'kv'), place),
+        detail: error.message.replaceAll(join(scratch, 'kv'), location),
         advice: restoreKvAdvice,
         repair: 'rebuild-engine',
       })
@@ -242,12 +241,15 @@ export class Examination {
     const finding = {
       severity: 'error',
       code: 'CLUSTER_MISMATCH',
-      place: this.#path,
+      location: this.#path,
       detail: `cluster ids: ${text}`,
     } as const
     if (pd !== undefined && kv !== undefined && pd !== kv) {
-      const odd = marker === pd ? 'kv/' : marker === kv ? 'pd/' : 'one of them'
-      this.#findings.add({ ...finding, advice: `${odd} belongs to a different cluster: restore the correct directory` })
+      const mismatched = marker === pd ? 'kv/' : marker === kv ? 'pd/' : 'one of them'
+      this.#findings.add({
+        ...finding,
+        advice: `${mismatched} belongs to a different cluster: restore the correct directory`,
+      })
     } else if (marker !== undefined && pd !== undefined && pd === kv && marker !== pd) {
       const advice =
         'if kv/ and pd/ were replaced on purpose, rerun with --repair to update the marker; otherwise restore the original directories'

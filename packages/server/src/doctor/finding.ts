@@ -7,7 +7,7 @@ export interface Finding {
   /** Machine-readable kind of finding. Codes are stable across versions. */
   readonly code: FindingCode
   /** The file, directory or record that the finding is about. */
-  readonly place: string
+  readonly location: string
   readonly detail: string
   /** The recommended action. */
   readonly advice: string
@@ -19,30 +19,30 @@ export type RepairKind = 'rewrite-marker' | 'rebuild-engine' | 'skip-lost-log'
 
 export type FindingCode =
   | 'MARKER_MISSING'
-  | 'MARKER_DAMAGED'
+  | 'MARKER_CORRUPTED'
   | 'FORMAT_OLD'
-  | 'FOLDER_MISSING'
+  | 'DIRECTORY_MISSING'
   | 'CLUSTER_MISMATCH'
-  | 'ENGINE_FILE_DAMAGED'
+  | 'ENGINE_FILE_CORRUPTED'
   | 'ENGINE_LOG_TAIL'
   | 'ENGINE_CANNOT_OPEN'
   | 'RAFT_LOG'
   | 'RAFT_LOG_LOST'
-  | 'PD_DAMAGED'
+  | 'PD_CORRUPTED'
   | 'PD_TORN_TAIL'
-  | 'STORE_RECORD_DAMAGED'
+  | 'STORE_RECORD_CORRUPTED'
   | 'STORE_UNKNOWN_TO_PD'
   | 'REGION_UNKNOWN_TO_PD'
   | 'REGION_OVERLAP'
-  | 'KEY_DAMAGED'
-  | 'LOCK_DAMAGED'
-  | 'WRITE_DAMAGED'
+  | 'KEY_CORRUPTED'
+  | 'LOCK_CORRUPTED'
+  | 'WRITE_CORRUPTED'
   | 'VALUE_MISSING'
   | 'VALUE_ORPHANED'
   | 'LOCK_WITHOUT_PRIMARY'
 
 /** Number of findings with the same code that are listed. Further ones are only counted. */
-export const maxListedPerCode = 20
+const maxListedPerCode = 20
 
 /** Collects findings. Of each code it keeps the first {@link maxListedPerCode} and counts the rest. */
 export class FindingList {
@@ -61,7 +61,13 @@ export class FindingList {
     for (const [code, count] of this.#counts) {
       if (count <= maxListedPerCode) continue
       const { severity, advice } = this.#findings.find((finding) => finding.code === code)!
-      rest.push({ severity, code, place: 'more', detail: `and ${count - maxListedPerCode} more of the same`, advice })
+      rest.push({
+        severity,
+        code,
+        location: 'more',
+        detail: `and ${count - maxListedPerCode} more of the same`,
+        advice,
+      })
     }
     const rank = { error: 0, warning: 1, info: 2 }
     return [...this.#findings, ...rest].sort((left, right) => rank[left.severity] - rank[right.severity])

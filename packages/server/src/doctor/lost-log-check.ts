@@ -8,8 +8,8 @@ import {
   type RaftLogEngine,
   StrataError,
 } from '@stratakv/core'
-import { keepLevelDatabase, openLevelEngine } from '@stratakv/level-engine'
-import { findLostLogs, leaveLostLog } from '@stratakv/raftstore'
+import { backUpLevelDatabase, openLevelEngine } from '@stratakv/level-engine'
+import { findLostLogs, resetLostLog } from '@stratakv/raftstore'
 import { defaultConfig } from '../config/config.ts'
 import {
   engineDirectory,
@@ -41,56 +41,56 @@ export async function checkLostLogs(
   scratch: string,
   findings: FindingList,
 ): Promise<void> {
-  const folder = await logDirectoryIn(deps.fs, directory)
-  if (folder === undefined) return
-  const place = `${directory}/${folder}`
-  await copyDirectory(place, scratch)
+  const logDirectory = await logDirectoryIn(deps.fs, directory)
+  if (logDirectory === undefined) return
+  const location = `${directory}/${logDirectory}`
+  await copyDirectory(location, scratch)
   let logEngine: RaftLogEngine | undefined
   try {
-    logEngine = await openLog(deps, scratch, folder)
-    for (const { regionId, appliedIndex, canBeLeft } of await findLostLogs({ engine, logEngine })) {
+    logEngine = await openLog(deps, scratch, logDirectory)
+    for (const { regionId, appliedIndex, canReset } of await findLostLogs({ engine, logEngine })) {
       findings.add({
         severity: 'error',
         code: 'RAFT_LOG_LOST',
-        place,
+        location,
         detail: `region ${regionId}: the Raft log ends before entry ${appliedIndex}, which the data already contains, so the node cannot start`,
-        advice: canBeLeft ? leaveAdvice : restoreLogAdvice,
-        ...(canBeLeft ? { repair: 'skip-lost-log' } : {}),
+        advice: canReset ? skipLostLogAdvice : restoreLogAdvice,
+        ...(canReset ? { repair: 'skip-lost-log' } : {}),
       })
     }
   } catch (error) {
     if (!(error instanceof StrataError)) throw error
     // Errors mention the temporary copy, but the operator needs the original path.
-    const detail = `the node cannot start with this log: ${error.message.replaceAll(scratch, place)}`
-    findings.add({ severity: 'error', code: 'RAFT_LOG', place, detail, advice: restoreLogAdvice })
+    const detail = `the node cannot start with this log: ${error.message.replaceAll(scratch, location)}`
+    findings.add({ severity: 'error', code: 'RAFT_LOG', location, detail, advice: restoreLogAdvice })
   } finally {
     await logEngine?.close()
   }
 }
 
-const leaveAdvice =
+const skipLostLogAdvice =
   'restore the whole Raft log from a copy taken after the last clean shutdown. Without one, rerun with --repair to continue from the data in kv/. That is all data after a clean shutdown, but the last writes may be missing after a crash'
 
 /**
  * Repairs regions that lost part of their log, where possible, by resuming them after their applied index. The data and
  * the log are first copied to names ending in `stamp`. Returns one line for each action.
  */
-export async function leaveLostLogs(deps: LostLogDeps, directory: string, stamp: string): Promise<readonly string[]> {
-  const folder = await logDirectoryIn(deps.fs, directory)
-  if (folder === undefined) return []
-  const [data, log] = [`${directory}/${engineDirectory}`, `${directory}/${folder}`]
+export async function skipLostLogs(deps: LostLogDeps, directory: string, stamp: string): Promise<readonly string[]> {
+  const logDirectory = await logDirectoryIn(deps.fs, directory)
+  if (logDirectory === undefined) return []
+  const [data, log] = [`${directory}/${engineDirectory}`, `${directory}/${logDirectory}`]
   const [keptData, keptLog] = [`${data}.before-${stamp}`, `${log}.before-${stamp}`]
   // If this repair also rebuilt the engine, a backup copy already exists.
-  if ((await deps.fs.stat(keptData)) === undefined) await keepLevelDatabase(data, keptData)
+  if ((await deps.fs.stat(keptData)) === undefined) await backUpLevelDatabase(data, keptData)
   await copyDirectory(log, keptLog)
   const engine = await openLevelEngine({ path: data })
   try {
-    const logEngine = await openLog(deps, log, folder)
+    const logEngine = await openLog(deps, log, logDirectory)
     try {
       const done: string[] = []
       for (const lost of await findLostLogs({ engine, logEngine })) {
-        if (!lost.canBeLeft) continue
-        await leaveLostLog({ engine, logEngine }, lost)
+        if (!lost.canReset) continue
+        await resetLostLog({ engine, logEngine }, lost)
         done.push(
           `region ${lost.regionId} resumes after entry ${lost.appliedIndex}, the last one that its data contains`,
         )
@@ -108,9 +108,9 @@ export async function leaveLostLogs(deps: LostLogDeps, directory: string, stamp:
  * Finds the Raft log's subdirectory. Returns `undefined` if there is none, as when `raft-engine.dir` points elsewhere.
  */
 async function logDirectoryIn(fs: FileSystem, directory: string): Promise<RaftLogDirectory | undefined> {
-  for (const folder of [raftEngineDirectory, levelLogDirectory] as const) {
-    const place = `${directory}/${folder}`
-    if ((await fs.stat(place)) !== undefined && (await fs.list(place)).length > 0) return folder
+  for (const logDirectory of [raftEngineDirectory, levelLogDirectory] as const) {
+    const location = `${directory}/${logDirectory}`
+    if ((await fs.stat(location)) !== undefined && (await fs.list(location)).length > 0) return logDirectory
   }
   return undefined
 }

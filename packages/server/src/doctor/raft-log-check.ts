@@ -14,20 +14,20 @@ export async function checkRaftLog(
   parts: readonly string[],
   findings: FindingList,
 ): Promise<void> {
-  for (const folder of [raftEngineDirectory, levelLogDirectory]) {
-    if (!parts.includes(folder)) continue
-    const place = `${directory}/${folder}`
-    if ((await deps.fs.stat(place)) === undefined || (await deps.fs.list(place)).length === 0) {
+  for (const logDirectory of [raftEngineDirectory, levelLogDirectory]) {
+    if (!parts.includes(logDirectory)) continue
+    const location = `${directory}/${logDirectory}`
+    if ((await deps.fs.stat(location)) === undefined || (await deps.fs.list(location)).length === 0) {
       const detail = 'the Raft log is missing, including the last acknowledged writes'
       const advice = `no action needed if raft-engine.dir points to another directory. Otherwise ${restoreLogAdvice}`
-      findings.add({ severity: 'error', code: 'FOLDER_MISSING', place, detail, advice })
-    } else if (folder === raftEngineDirectory) await checkRaftEngine(deps.fs, place, findings)
-    else await checkLevelLog(deps.checksum, place, findings)
+      findings.add({ severity: 'error', code: 'DIRECTORY_MISSING', location, detail, advice })
+    } else if (logDirectory === raftEngineDirectory) await checkRaftEngine(deps.fs, location, findings)
+    else await checkLevelLog(deps.checksum, location, findings)
   }
 }
 
-async function checkRaftEngine(fileSystem: FileSystem, place: string, findings: FindingList): Promise<void> {
-  const report = await checkLog({ fileSystem }, { paths: [place] })
+async function checkRaftEngine(fileSystem: FileSystem, location: string, findings: FindingList): Promise<void> {
+  const report = await checkLog({ fileSystem }, { paths: [location] })
   for (const { severity, path, offset, detail } of report.findings) {
     const advice =
       severity === 'info'
@@ -35,16 +35,16 @@ async function checkRaftEngine(fileSystem: FileSystem, place: string, findings: 
         : severity === 'warning'
           ? 'no action needed after a crash or power failure: the truncated part was never acknowledged. Otherwise the disk has lost data: restore a backup'
           : `${restoreLogAdvice}; \`stratakv raft-engine repair\` makes the log readable by dropping the corrupted parts`
-    findings.add({ severity, code: 'RAFT_LOG', place: path, detail: `at byte ${offset} ${detail}`, advice })
+    findings.add({ severity, code: 'RAFT_LOG', location: path, detail: `at byte ${offset} ${detail}`, advice })
   }
 }
 
-async function checkLevelLog(checksum: Checksum, place: string, findings: FindingList): Promise<void> {
-  for (const { name, offset, detail, isTail } of await inspectLevelFiles({ checksum }, place)) {
+async function checkLevelLog(checksum: Checksum, location: string, findings: FindingList): Promise<void> {
+  for (const { name, offset, detail, isTail } of await inspectLevelFiles({ checksum }, location)) {
     findings.add({
       severity: isTail && name.endsWith('.log') ? 'warning' : 'error',
       code: 'RAFT_LOG',
-      place: `${place}/${name}`,
+      location: `${location}/${name}`,
       detail: `at byte ${offset} ${detail}`,
       advice: restoreLogAdvice,
     })

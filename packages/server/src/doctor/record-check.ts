@@ -77,16 +77,16 @@ export class RecordCheck {
         lock = await locks.next()
       }
       /** Start timestamps of values that must be in the default column family, with the kind of record that refers to them. */
-      const wanted = new Map<bigint, string>()
-      if (heldLock?.kind === 'put' && heldLock.shortValue === undefined) wanted.set(heldLock.startTs, 'lock')
+      const expected = new Map<bigint, string>()
+      if (heldLock?.kind === 'put' && heldLock.shortValue === undefined) expected.set(heldLock.startTs, 'lock')
       for (; at(write.value, key); write = await writes.next()) {
         const { record } = write.value
-        if (record.kind === 'put' && record.shortValue === undefined) wanted.set(record.startTs, 'write record')
+        if (record.kind === 'put' && record.shortValue === undefined) expected.set(record.startTs, 'write record')
       }
       for (; at(value.value, key); value = await values.next()) {
-        if (!wanted.delete(value.value.ts)) this.#orphans++
+        if (!expected.delete(value.value.ts)) this.#orphans++
       }
-      for (const [startTs, of] of wanted) this.#findings.add(missingValue(key, startTs, of))
+      for (const [startTs, of] of expected) this.#findings.add(missingValue(key, startTs, of))
     }
     if (this.#orphans > 0) this.#findings.add(orphanedValues(this.#orphans))
     return { locks: this.#locks, writes: this.#writes, values: this.#values }
@@ -109,7 +109,7 @@ export class RecordCheck {
           if (entry !== undefined) yield entry
         } catch (error) {
           if (!(error instanceof MvccCorruptionError)) throw error
-          this.#findings.add(damagedRecord(cf, key, error))
+          this.#findings.add(corruptedRecord(cf, key, error))
         }
       }
     } finally {
@@ -142,7 +142,7 @@ export class RecordCheck {
     this.#findings.add({
       severity: 'info',
       code: 'LOCK_WITHOUT_PRIMARY',
-      place: placeOf('lock', key),
+      location: locationOf('lock', key),
       detail: `its primary ${toHex(lock.primary)} has no record of the transaction that started at ${lock.startTs}`,
       advice: 'no action needed: the next reader of the key rolls it back',
     })
@@ -196,23 +196,23 @@ function least(keys: readonly (Uint8Array | undefined)[]): Uint8Array | undefine
   return smallest
 }
 
-function placeOf(cf: string, key: Uint8Array): string {
+function locationOf(cf: string, key: Uint8Array): string {
   return `${cf} ${toHex(key)}`
 }
 
 const restoreAdvice =
   'copy the region from another replica, or restore the key from a backup; until then readers of the key get an error'
 
-function damagedRecord(cf: 'lock' | 'write' | 'default', key: Uint8Array, error: MvccCorruptionError): Finding {
-  const code = error.record === 'key' ? 'KEY_DAMAGED' : cf === 'lock' ? 'LOCK_DAMAGED' : 'WRITE_DAMAGED'
-  return { severity: 'error', code, place: placeOf(cf, key), detail: error.message, advice: restoreAdvice }
+function corruptedRecord(cf: 'lock' | 'write' | 'default', key: Uint8Array, error: MvccCorruptionError): Finding {
+  const code = error.record === 'key' ? 'KEY_CORRUPTED' : cf === 'lock' ? 'LOCK_CORRUPTED' : 'WRITE_CORRUPTED'
+  return { severity: 'error', code, location: locationOf(cf, key), detail: error.message, advice: restoreAdvice }
 }
 
 function missingValue(key: Uint8Array, startTs: bigint, of: string): Finding {
   return {
     severity: 'error',
     code: 'VALUE_MISSING',
-    place: placeOf('default', key),
+    location: locationOf('default', key),
     detail: `a ${of} refers to a value written at ${startTs}, and this value is missing`,
     advice: restoreAdvice,
   }
@@ -222,7 +222,7 @@ function orphanedValues(count: number): Finding {
   return {
     severity: 'info',
     code: 'VALUE_ORPHANED',
-    place: 'default',
+    location: 'default',
     detail: `${count} entries look like values of transactions, but no lock or write record refers to them`,
     advice: 'no action needed: they may be raw keys that happen to have this form. If not, they only waste space',
   }

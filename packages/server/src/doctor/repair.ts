@@ -7,7 +7,7 @@ import {
 } from '../data-directory/data-directory.ts'
 import { formatVersion, type Marker, markerName, readMarker, writeMarker } from '../data-directory/marker.ts'
 import type { DoctorDeps, DoctorReport } from './examination.ts'
-import { leaveLostLogs } from './lost-log-check.ts'
+import { skipLostLogs } from './lost-log-check.ts'
 
 /**
  * Applies the repairs proposed in `report`, backing up what it changes first. The caller must hold the directory lock.
@@ -24,12 +24,12 @@ export async function repairDirectory(
   const done: string[] = []
   if (kinds.has('rebuild-engine')) {
     const [engine, keep] = [`${path}/${engineDirectory}`, `${path}/${engineDirectory}.before-${stamp}`]
-    await repairLevelDatabase(deps, engine, keep)
+    await repairLevelDatabase({ checksum: deps.checksum }, engine, keep)
     done.push(`${engine} was rebuilt from its readable parts; the old files are in ${keep}`)
   }
-  if (kinds.has('skip-lost-log')) done.push(...(await leaveLostLogs(deps, path, stamp)))
+  if (kinds.has('skip-lost-log')) done.push(...(await skipLostLogs(deps, path, stamp)))
   if (kinds.has('rewrite-marker')) {
-    const kept = await keepMarker(deps, path, stamp)
+    const kept = await backUpMarker(deps, path, stamp)
     await writeMarker(deps.fs, path, await markerFor(deps, path, report, version))
     done.push(`${path}/${markerName} was rewritten${kept === undefined ? '' : `; the old file is ${kept}`}`)
   }
@@ -57,7 +57,7 @@ async function markerFor(deps: DoctorDeps, path: string, report: DoctorReport, v
 }
 
 /** Copies the marker and returns the path of the copy. `undefined` when there is no marker. */
-async function keepMarker({ fs }: DoctorDeps, path: string, stamp: string): Promise<string | undefined> {
+async function backUpMarker({ fs }: DoctorDeps, path: string, stamp: string): Promise<string | undefined> {
   if ((await fs.stat(`${path}/${markerName}`)) === undefined) return undefined
   const kept = `${path}/${markerName}.before-${stamp}`
   // The marker is copied and not renamed, so that the directory is never without one.

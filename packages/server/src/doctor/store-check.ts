@@ -23,10 +23,10 @@ const restoreAdvice =
 
 /** Reads the store's identity and region states, and reports corrupted records as findings. */
 export async function checkStoreRecords(engine: KvEngine, findings: FindingList): Promise<StoreRecords> {
-  const unreadable = (place: string, error: unknown) => {
+  const unreadable = (location: string, error: unknown) => {
     if (!(error instanceof StrataError)) throw error
     const { message: detail } = error
-    findings.add({ severity: 'error', code: 'STORE_RECORD_DAMAGED', place, detail, advice: restoreAdvice })
+    findings.add({ severity: 'error', code: 'STORE_RECORD_CORRUPTED', location, detail, advice: restoreAdvice })
   }
   let identity: StoreIdentity | undefined
   let apiVersion: ApiVersionName = 'V1'
@@ -60,7 +60,7 @@ export function compareStoreWithPd(
     findings.add({
       severity: 'warning',
       code: 'STORE_UNKNOWN_TO_PD',
-      place: `store ${identity.storeId}`,
+      location: `store ${identity.storeId}`,
       detail: 'PD has no record of this store',
       advice,
     })
@@ -70,7 +70,7 @@ export function compareStoreWithPd(
     findings.add({
       severity: 'info',
       code: 'REGION_UNKNOWN_TO_PD',
-      place: `region ${region.id}`,
+      location: `region ${region.id}`,
       detail: 'PD has no record of this region',
       advice: 'no action needed: the node reports its regions when it starts',
     })
@@ -79,7 +79,7 @@ export function compareStoreWithPd(
     findings.add({
       severity: 'error',
       code: 'REGION_OVERLAP',
-      place: `regions ${left.id} and ${right.id}`,
+      location: `regions ${left.id} and ${right.id}`,
       detail: 'their key ranges overlap',
       advice: restoreAdvice,
     })

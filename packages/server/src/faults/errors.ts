@@ -9,19 +9,19 @@ export class FaultRuleError extends StrataError {
   /** The invalid value, as JSON. */
   readonly got: string
   /** Description of the values that the field allows. */
-  readonly takes: string
-  constructor(field: string, got: unknown, takes: string) {
+  readonly expected: string
+  constructor(field: string, got: unknown, expected: string) {
     const shown = showValue(got)
-    super(`invalid fault rule: ${field} is ${shown}, expected ${takes}`)
+    super(`invalid fault rule: ${field} is ${shown}, expected ${expected}`)
     this.field = field
     this.got = shown
-    this.takes = takes
+    this.expected = expected
   }
 }
 
 /** `node.faults` was used on a node that was opened without the option `faults`. */
-export class FaultsOffError extends StrataError {
-  readonly code = 'SERVER_FAULTS_OFF'
+export class FaultsDisabledError extends StrataError {
+  readonly code = 'SERVER_FAULTS_DISABLED'
   constructor() {
     super('fault injection is disabled on this node: open it with `faults: {}`')
   }

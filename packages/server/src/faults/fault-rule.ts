@@ -18,10 +18,10 @@ export const diskFaults = ['EIO', 'ENOSPC'] as const
 export type DiskFault = (typeof diskFaults)[number]
 
 /** Other faults of calls. {@link CallFaultRule} explains each. */
-export const callFaults = ['drop', 'drop-answer', 'unavailable', 'undetermined'] as const
+export const callFaults = ['drop', 'drop-response', 'unavailable', 'undetermined'] as const
 
 /** Determines how often a rule fires on matching calls or disk operations. */
-export interface FaultOdds {
+export interface FaultTrigger {
   /** Probability that the rule fires, in (0, 1]. Default: 1. */
   readonly probability?: number
   /** Number of matching calls to skip first. Default: 0. */
@@ -49,7 +49,7 @@ export type DelayFault = (typeof delayFaults)[number]
  * Delays calls before they are executed. `delay` waits asynchronously. `burn` busy-loops, which blocks all other calls
  * in the process, like an unexpectedly slow command.
  */
-export interface DelayRule extends FaultOdds, FaultedCalls {
+export interface DelayRule extends FaultTrigger, FaultedCalls {
   readonly fault: DelayFault
   /** Delay in milliseconds, or a range from which each call's delay is drawn at random. */
   readonly delayMs: number | readonly [from: number, to: number]
@@ -66,7 +66,7 @@ export interface DelayRule extends FaultOdds, FaultedCalls {
  *   undetermined outcome.
  * - a region error: the call is not executed and returns this error.
  */
-export interface CallFaultRule extends FaultOdds, FaultedCalls {
+export interface CallFaultRule extends FaultTrigger, FaultedCalls {
   readonly fault: (typeof callFaults)[number] | RegionFault
 }
 
@@ -74,7 +74,7 @@ export interface CallFaultRule extends FaultOdds, FaultedCalls {
  * Makes engine reads or writes fail. After a failed write, the engine is read-only, as LevelDB would be, until the rule
  * is removed.
  */
-export interface DiskFaultRule extends FaultOdds {
+export interface DiskFaultRule extends FaultTrigger {
   readonly fault: DiskFault
   readonly on: 'read' | 'write'
 }
@@ -98,7 +98,7 @@ export function isDiskRule(rule: FaultRule): rule is DiskFaultRule {
 }
 
 /** True for faults that apply only to store commands: region errors and `undetermined`. */
-export function isOfCommands(rule: DelayRule | CallFaultRule): boolean {
+export function isCommandOnly(rule: DelayRule | CallFaultRule): boolean {
   return rule.fault === 'undetermined' || (regionFaults as readonly string[]).includes(rule.fault)
 }
 
@@ -123,14 +123,14 @@ export function checkFaultRule(value: unknown): FaultRule {
   }
   const checks: Readonly<Record<string, (got: unknown) => string | undefined>> = {
     method: (got) => (typeof got === 'string' && got !== '' ? undefined : 'the name of a method, or a pattern with *'),
-    region: (got) => (isWhole(got, 1) ? undefined : 'a region id of at least 1'),
+    region: (got) => (isIntegerAtLeast(got, 1) ? undefined : 'a region id of at least 1'),
     probability: (got) => (typeof got === 'number' && got > 0 && got <= 1 ? undefined : 'a number in (0, 1]'),
-    after: (got) => (isWhole(got, 0) ? undefined : 'an integer of at least 0'),
-    times: (got) => (isWhole(got, 1) ? undefined : 'an integer of at least 1'),
+    after: (got) => (isIntegerAtLeast(got, 0) ? undefined : 'an integer of at least 0'),
+    times: (got) => (isIntegerAtLeast(got, 1) ? undefined : 'an integer of at least 1'),
   }
   for (const [field, check] of Object.entries(checks)) {
-    const takes = given[field] === undefined ? undefined : check(given[field])
-    if (takes !== undefined) throw new FaultRuleError(field, given[field], takes)
+    const expected = given[field] === undefined ? undefined : check(given[field])
+    if (expected !== undefined) throw new FaultRuleError(field, given[field], expected)
   }
   if (isDelayFault(fault)) checkDelay(fault, given.delayMs)
   if (isDisk) checkDisk(fault, given.on)
@@ -155,6 +155,6 @@ function checkDisk(fault: string, on: unknown): void {
   if (on !== 'read' && on !== 'write') throw new FaultRuleError('on', on, '"read" or "write"')
 }
 
-function isWhole(value: unknown, min: number): value is number {
+function isIntegerAtLeast(value: unknown, min: number): value is number {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= min
 }

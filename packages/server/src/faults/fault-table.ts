@@ -1,4 +1,4 @@
-import { fraction, type SeededRandom, seededRandom } from '@stratakv/core'
+import { randomFraction, type SeededRandom, seededRandom } from '@stratakv/core'
 import { distance } from 'fastest-levenshtein'
 import { FaultRuleError } from './errors.ts'
 import {
@@ -9,8 +9,8 @@ import {
   type DiskFault,
   type DiskFaultRule,
   type FaultRule,
+  isCommandOnly,
   isDiskRule,
-  isOfCommands,
 } from './fault-rule.ts'
 import { formatFaultRule, parseFaultRule } from './fault-text.ts'
 
@@ -30,7 +30,7 @@ export type CallAction = { readonly ruleId: number } & (
 )
 
 /** An active rule and its counters. */
-export interface ArmedFault {
+export interface ActiveFault {
   readonly id: number
   readonly rule: FaultRule
   /** The rule as one line of text. `add` accepts the same text. */
@@ -44,7 +44,7 @@ export interface ArmedFault {
 interface RuleState {
   readonly id: number
   readonly text: string
-  readonly dice: SeededRandom
+  readonly random: SeededRandom
   matchedCount: number
   firedCount: number
 }
@@ -84,12 +84,12 @@ export class FaultTable {
   }
 
   /** @throws FaultRuleError if the rule is invalid */
-  add(given: FaultRule | string): ArmedFault {
+  add(given: FaultRule | string): ActiveFault {
     return this.addAll([given])[0]!
   }
 
   /** Adds all rules in order, or none. @throws FaultRuleError */
-  addAll(given: readonly (FaultRule | string)[]): readonly ArmedFault[] {
+  addAll(given: readonly (FaultRule | string)[]): readonly ActiveFault[] {
     const checked = Array.from(given, (each) => {
       const rule = typeof each === 'string' ? parseFaultRule(each) : checkFaultRule(each)
       return isDiskRule(rule) ? { rule } : { rule, paths: this.#pathsOf(rule) }
@@ -97,10 +97,10 @@ export class FaultTable {
     if (this.#states.length + checked.length > maxRules) {
       throw new FaultRuleError('rule', `${checked.length} more`, `at most ${maxRules} in total`)
     }
-    const added = checked.map(({ rule, ...about }) => {
+    const added = checked.map(({ rule, ...extra }) => {
       const counts = { matchedCount: 0, firedCount: 0 }
-      const dice = seededRandom(this.seed).fork(`rule ${++this.#ordinal}`)
-      const state = { id: this.#nextId++, text: formatFaultRule(rule), dice, ...counts, rule, ...about }
+      const random = seededRandom(this.seed).fork(`rule ${++this.#ordinal}`)
+      const state = { id: this.#nextId++, text: formatFaultRule(rule), random, ...counts, rule, ...extra }
       return state as CallRuleState | DiskRuleState
     })
     this.#states.push(...added)
@@ -122,7 +122,7 @@ export class FaultTable {
   }
 
   /** All rules, in evaluation order. */
-  list(): readonly ArmedFault[] {
+  list(): readonly ActiveFault[] {
     return this.#states.map(report)
   }
 
@@ -138,10 +138,11 @@ export class FaultTable {
   decideCall(path: string, region: number | undefined): CallAction | undefined {
     for (const state of this.#states) {
       if (!('paths' in state)) continue
-      const { rule, paths, id, dice } = state
+      const { rule, paths, id, random } = state
       if (!paths.has(path) || (rule.region !== undefined && rule.region !== region) || !fires(state)) continue
-      if ('delayMs' in rule) return { ruleId: id, fault: rule.fault, delayMs: drawDelay(rule, dice) }
-      if (rule.fault === 'undetermined') return { ruleId: id, fault: 'undetermined', isExecuted: fraction(dice) < 0.5 }
+      if ('delayMs' in rule) return { ruleId: id, fault: rule.fault, delayMs: drawDelay(rule, random) }
+      if (rule.fault === 'undetermined')
+        return { ruleId: id, fault: 'undetermined', isExecuted: randomFraction(random) < 0.5 }
       return { ruleId: id, fault: rule.fault }
     }
     return undefined
@@ -158,12 +159,13 @@ export class FaultTable {
     const { method = '*' } = rule
     const named = this.#methods.filter(({ path }) => matches(method, path))
     if (named.length === 0) throw new FaultRuleError('method', method, `a method or a pattern${this.#nearest(method)}`)
-    const meant = isOfCommands(rule) || rule.region !== undefined ? named.filter(({ isCommand }) => isCommand) : named
-    if (meant.length === 0) {
-      const why = isOfCommands(rule) ? `other calls cannot return ${rule.fault}` : 'other calls have no region'
+    const targets =
+      isCommandOnly(rule) || rule.region !== undefined ? named.filter(({ isCommand }) => isCommand) : named
+    if (targets.length === 0) {
+      const why = isCommandOnly(rule) ? `other calls cannot return ${rule.fault}` : 'other calls have no region'
       throw new FaultRuleError('method', method, `a command of the store: ${why}`)
     }
-    return new Set(meant.map(({ path }) => path))
+    return new Set(targets.map(({ path }) => path))
   }
 
   #nearest(method: string): string {
@@ -191,17 +193,17 @@ function fires(state: CallRuleState | DiskRuleState): boolean {
   const { after = 0, times = Number.POSITIVE_INFINITY, probability = 1 } = state.rule
   state.matchedCount++
   if (state.matchedCount <= after || state.firedCount >= times) return false
-  if (probability < 1 && fraction(state.dice) >= probability) return false
+  if (probability < 1 && randomFraction(state.random) >= probability) return false
   state.firedCount++
   return true
 }
 
-function drawDelay({ delayMs }: DelayRule, dice: SeededRandom): number {
+function drawDelay({ delayMs }: DelayRule, random: SeededRandom): number {
   if (typeof delayMs === 'number') return delayMs
   const [from, to] = delayMs
-  return from + fraction(dice) * (to - from)
+  return from + randomFraction(random) * (to - from)
 }
 
-function report({ id, rule, text, matchedCount, firedCount }: CallRuleState | DiskRuleState): ArmedFault {
+function report({ id, rule, text, matchedCount, firedCount }: CallRuleState | DiskRuleState): ActiveFault {
   return { id, rule, text, matchedCount, firedCount }
 }

@@ -24,7 +24,7 @@ export function parseFaultRule(text: string): FaultRule {
   if (isDelayFault(fault)) rule.delayMs = delayOf(words.shift() ?? '')
   while (words.length > 0) {
     const word = words.shift()!
-    if (/^[\d.]+%$/.test(word)) rule.probability = asWritten(Number(word.slice(0, -1)) / 100)
+    if (/^[\d.]+%$/.test(word)) rule.probability = roundPercentage(Number(word.slice(0, -1)) / 100)
     else if (word === 'after' || word === 'times' || word === 'region') rule[word] = numberOf(word, words.shift())
     else throw new FaultRuleError('rule', text, form)
   }
@@ -39,7 +39,7 @@ export function formatFaultRule(rule: FaultRule): string {
     const { delayMs } = rule
     words.push(typeof delayMs === 'number' ? `${delayMs}ms` : `${delayMs[0]}..${delayMs[1]}ms`)
   }
-  if (probability !== undefined) words.push(`${asWritten(probability * 100)}%`)
+  if (probability !== undefined) words.push(`${roundPercentage(probability * 100)}%`)
   if (after !== undefined) words.push(`after ${after}`)
   if (times !== undefined) words.push(`times ${times}`)
   if (!isDiskRule(rule) && rule.region !== undefined) words.push(`region ${rule.region}`)
@@ -47,7 +47,7 @@ export function formatFaultRule(rule: FaultRule): string {
 }
 
 /** Removes rounding errors of percentages: 0.07 * 100 is 7.000000000000001. */
-function asWritten(value: number): number {
+function roundPercentage(value: number): number {
   return Number(value.toPrecision(12))
 }
 

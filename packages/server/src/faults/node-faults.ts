@@ -1,7 +1,7 @@
 import { type Counter, checkArgument, is, type Kv, type StoreId, type Telemetry } from '@stratakv/core'
 import type { Logger } from '../log/logger.ts'
 import type { FaultRule } from './fault-rule.ts'
-import { type ArmedFault, type CallAction, type FaultableMethod, FaultTable } from './fault-table.ts'
+import { type ActiveFault, type CallAction, type FaultableMethod, FaultTable } from './fault-table.ts'
 import { FaultyKv } from './faulty-kv.ts'
 import { FrozenGate } from './frozen-gate.ts'
 
@@ -23,15 +23,15 @@ export type FrozenPart = 'store' | 'pd' | 'node'
 export interface Faults {
   readonly seed: number
   /** Adds a rule, which applies from the next call on. As text it looks like `KvPrewrite: ServerIsBusy 10%`. @throws FaultRuleError */
-  add(rule: FaultRule | string): ArmedFault
+  add(rule: FaultRule | string): ActiveFault
   /** Adds all rules, or none if one of them is invalid. @throws FaultRuleError */
-  addAll(rules: readonly (FaultRule | string)[]): readonly ArmedFault[]
+  addAll(rules: readonly (FaultRule | string)[]): readonly ActiveFault[]
   /** Removes a rule. Returns false when there is none with this id. */
   remove(id: number): boolean
   /** Removes all rules, thaws the node and resets the RNG sequence. */
   clear(): void
   /** All rules, in evaluation order. */
-  list(): readonly ArmedFault[]
+  list(): readonly ActiveFault[]
   /**
    * Stops responding while keeping connections open, as if the process were suspended. Incoming calls are queued and
    * executed after `thaw`. The status port and HTTP/2 pings keep working.
@@ -72,11 +72,11 @@ export class NodeFaults implements Faults {
     })
   }
 
-  add(rule: FaultRule | string): ArmedFault {
+  add(rule: FaultRule | string): ActiveFault {
     return this.#table.add(rule)
   }
 
-  addAll(rules: readonly (FaultRule | string)[]): readonly ArmedFault[] {
+  addAll(rules: readonly (FaultRule | string)[]): readonly ActiveFault[] {
     checkArgument('rules', rules, is.satisfying('an array', Array.isArray))
     return this.#table.addAll(rules)
   }
@@ -94,7 +94,7 @@ export class NodeFaults implements Faults {
     this.thaw()
   }
 
-  list(): readonly ArmedFault[] {
+  list(): readonly ActiveFault[] {
     return this.#table.list()
   }
 
@@ -114,7 +114,7 @@ export class NodeFaults implements Faults {
   wrapKv(kv: Kv, storeId: StoreId): Kv {
     this.#kv = new FaultyKv(kv, storeId, (operation) => {
       const fault = this.#isClosed ? undefined : this.#table.decideDisk(operation)
-      if (fault !== undefined) this.#note(fault, `disk ${operation}`)
+      if (fault !== undefined) this.#record(fault, `disk ${operation}`)
       return fault
     })
     return this.#kv
@@ -127,7 +127,7 @@ export class NodeFaults implements Faults {
    */
   decideCall(path: string, region: number | undefined): CallAction | undefined {
     const action = this.#isClosed ? undefined : this.#table.decideCall(path, region)
-    if (action !== undefined) this.#note(action.fault, path.slice(path.indexOf('/') + 1))
+    if (action !== undefined) this.#record(action.fault, path.slice(path.indexOf('/') + 1))
     return action
   }
 
@@ -137,7 +137,7 @@ export class NodeFaults implements Faults {
     for (const name of partsOf('node')) this.gates[name].close()
   }
 
-  #note(fault: string, method: string): void {
+  #record(fault: string, method: string): void {
     this.#injected.add(1, fault, method)
     this.#logger.debug('fault injected', { fault, method })
   }

@@ -35,7 +35,7 @@ export interface GcCoordinatorDeps {
    * True if this store coordinates GC for the cluster. Only one does, because each run scans every region for locks. A
    * brief overlap of two coordinators is harmless.
    */
-  readonly isInCharge: () => boolean
+  readonly isGcLeader: () => boolean
   /**
    * Resolves all locks of transactions that began at or before `safePoint`: commits or rolls back each. Transactions that their clients
    * keep alive are left alone.
@@ -64,7 +64,7 @@ export type GcRun =
  */
 export const clientCacheMs = 100_000
 /** Maximum delay before the first run, before a retry, and between checks of whether this store is the GC leader. */
-const soonMs = 60_000
+const recheckIntervalMs = 60_000
 
 /**
  * Advances the GC safe point, so that stores can delete old versions. One store does this for the cluster; in a TiDB
@@ -81,7 +81,7 @@ export class GcCoordinator {
   readonly #stages: Histogram
   readonly #stop = new AbortController()
   /** The stores' safe point, as this coordinator saw or set it last. */
-  #known: Timestamp | undefined
+  #lastSafePoint: Timestamp | undefined
   #timer: Timer | undefined
 
   constructor(deps: GcCoordinatorDeps, options: GcCoordinatorOptions) {
@@ -101,7 +101,7 @@ export class GcCoordinator {
 
   /** The first run is due in a minute, or in an interval if that is shorter. */
   start(): void {
-    this.#runIn(Math.min(soonMs, this.#options.runIntervalMs))
+    this.#runIn(Math.min(recheckIntervalMs, this.#options.runIntervalMs))
   }
 
   /**
@@ -116,27 +116,27 @@ export class GcCoordinator {
   /** Runs GC once. Runs must not overlap. @throws errors of the PD client and of `resolveLocksBefore` */
   async run(): Promise<GcRun> {
     const { placementDriver } = this.#deps
-    const present = await placementDriver.gcSafePoint()
+    const current = await placementDriver.gcSafePoint()
     // Upstream PD does not record external GC, so a safe point that has advanced is the only sign of it.
-    const isElsewhere = this.#known !== undefined && present > this.#known
-    this.#known = present
-    if (isElsewhere || (await this.#isExternal())) return { type: 'elsewhere', safePoint: present }
+    const isAdvancedExternally = this.#lastSafePoint !== undefined && current > this.#lastSafePoint
+    this.#lastSafePoint = current
+    if (isAdvancedExternally || (await this.#isExternal())) return { type: 'elsewhere', safePoint: current }
     const target = safePointAt(await placementDriver.timestamps(1), this.#options.lifeTimeMs)
-    if (target <= present) return { type: 'held', safePoint: present, heldBy: 'gc.life-time' }
+    if (target <= current) return { type: 'held', safePoint: current, heldBy: 'gc.life-time' }
     const { removedCount, oldestAliveStartTs } = await this.#resolve(target)
     const isKept = oldestAliveStartTs !== undefined && oldestAliveStartTs <= target
-    const wanted = isKept ? oldestAliveStartTs - 1n : target
-    if (wanted <= present) return { type: 'held', safePoint: present, heldBy: `transaction ${oldestAliveStartTs}` }
+    const candidate = isKept ? oldestAliveStartTs - 1n : target
+    if (candidate <= current) return { type: 'held', safePoint: current, heldBy: `transaction ${oldestAliveStartTs}` }
     // Resolving locks can take long, and the next steps cannot be undone.
-    if (await this.#isExternal()) return { type: 'elsewhere', safePoint: present }
+    if (await this.#isExternal()) return { type: 'elsewhere', safePoint: current }
     // `gc_worker` is the service id that TiDB uses. After this call, PD ignores service safe points below it.
-    const lowest = await placementDriver.updateServiceSafePoint('gc_worker', wanted, Number.POSITIVE_INFINITY)
-    const safePoint = lowest.safePoint < wanted ? lowest.safePoint : wanted
-    if (safePoint <= present) return { type: 'held', safePoint: present, heldBy: `service ${lowest.serviceId}` }
+    const lowest = await placementDriver.updateServiceSafePoint('gc_worker', candidate, Number.POSITIVE_INFINITY)
+    const safePoint = lowest.safePoint < candidate ? lowest.safePoint : candidate
+    if (safePoint <= current) return { type: 'held', safePoint: current, heldBy: `service ${lowest.serviceId}` }
     await placementDriver.advanceTxnSafePoint(safePoint)
     await this.#pause(clientCacheMs)
-    this.#known = await placementDriver.updateGcSafePoint(safePoint, builtInGcCaller)
-    if (this.#known < safePoint) return { type: 'elsewhere', safePoint: this.#known }
+    this.#lastSafePoint = await placementDriver.updateGcSafePoint(safePoint, builtInGcCaller)
+    if (this.#lastSafePoint < safePoint) return { type: 'elsewhere', safePoint: this.#lastSafePoint }
     return { type: 'moved', safePoint, resolvedLockCount: removedCount }
   }
 
@@ -155,29 +155,29 @@ export class GcCoordinator {
    * Runs GC if this store is the GC leader, and logs the result. Returns the delay until the next run in milliseconds.
    */
   async #attempt(): Promise<number> {
-    const { logger, isInCharge } = this.#deps
+    const { logger, isGcLeader } = this.#deps
     const { runIntervalMs } = this.#options
-    if (!isInCharge()) {
+    if (!isGcLeader()) {
       // The current GC leader advances the safe point, which must not be mistaken for external GC if this store takes
       // over.
-      this.#known = undefined
-      return Math.min(soonMs, runIntervalMs)
+      this.#lastSafePoint = undefined
+      return Math.min(recheckIntervalMs, runIntervalMs)
     }
     try {
       const outcome = await this.run()
       this.#runs.add(1, outcome.type)
-      this.#tell(outcome)
+      this.#logOutcome(outcome)
       return runIntervalMs
     } catch (error) {
       if (this.#stop.signal.aborted) return runIntervalMs
-      const nextMs = Math.min(soonMs, runIntervalMs)
+      const nextMs = Math.min(recheckIntervalMs, runIntervalMs)
       this.#runs.add(1, 'failed')
       logger.warn('failed to advance the GC safe point', { error: String(error), nextTryMs: nextMs })
       return nextMs
     }
   }
 
-  #tell(outcome: GcRun): void {
+  #logOutcome(outcome: GcRun): void {
     const { logger } = this.#deps
     const safePointTime = new Date(physicalMs(outcome.safePoint)).toISOString()
     const safePoint = { safePoint: outcome.safePoint, safePointTime }
@@ -192,7 +192,7 @@ export class GcCoordinator {
         safePoint,
       )
     } else if (outcome.heldBy !== 'gc.life-time') {
-      logger.warn('GC safe point is blocked', { ...safePoint, by: outcome.heldBy })
+      logger.warn('GC safe point is blocked', { ...safePoint, blockedBy: outcome.heldBy })
     }
   }
 

@@ -1,15 +1,15 @@
 import { physicalMs } from '@stratakv/core'
 import type { GcEvent } from '@stratakv/storage'
 import type { Logger } from '../log/logger.ts'
-import type { PlacementDriverNews } from '../placement-driver-news.ts'
+import type { PdErrorLog } from '../pd-error-log.ts'
 
 /** Logs the events of the GC worker. */
 export function logGcEvent(
-  { logger, news }: { readonly logger: Logger; readonly news: PlacementDriverNews },
+  { logger, pdLog }: { readonly logger: Logger; readonly pdLog: PdErrorLog },
   event: GcEvent,
 ): void {
   if (event.type === 'safe-point-unknown') {
-    news.failed('failed to read the GC safe point', event.error)
+    pdLog.failed('failed to read the GC safe point', event.error)
     return
   }
   const { safePoint } = event
@@ -21,7 +21,7 @@ export function logGcEvent(
       safePoint,
       safePointTime,
       count: event.deletedCount,
-      tookMs: Math.round(event.tookMs),
+      durationMs: Math.round(event.durationMs),
     })
   } else {
     logger.warn('GC was interrupted', { safePoint, safePointTime, error: String(event.error) })

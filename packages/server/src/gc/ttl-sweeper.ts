@@ -14,7 +14,7 @@ export function openTtlSweeper(
       ...deps,
       onEvent(event) {
         if (event.type === 'finished') {
-          logger.info('deleted expired values', { count: event.deletedCount, tookMs: Math.round(event.tookMs) })
+          logger.info('deleted expired values', { count: event.deletedCount, durationMs: Math.round(event.durationMs) })
         } else {
           logger.warn('deleting expired values was interrupted', { error: String(event.error) })
         }
@@ -22,6 +22,6 @@ export function openTtlSweeper(
     },
     config.current['storage.ttl-check-poll-interval'],
   )
-  config.follow((current) => sweeper.changeInterval(current['storage.ttl-check-poll-interval']))
+  config.onChange((current) => sweeper.changeInterval(current['storage.ttl-check-poll-interval']))
   return sweeper
 }

@@ -1,7 +1,7 @@
 import { deserialize, serialize } from 'node:v8'
 import { crc32 } from 'node:zlib'
 import { type FileSystem, parentDirectory } from '@stratakv/core'
-import type { HistoryContent } from './figure-history.ts'
+import type { HistoryContent } from './metric-history.ts'
 
 /** The file format version. Files with another version are ignored. */
 const format = 1

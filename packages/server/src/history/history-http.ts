@@ -1,4 +1,4 @@
-import { type Clock, type HttpHandler, jsonAnswer, textAnswer } from '@stratakv/core'
+import { type Clock, type HttpHandler, jsonResponse, textResponse } from '@stratakv/core'
 import type { HistoryReport } from '@stratakv/dashboard'
 import { productVersion } from '../version.ts'
 import type { NodeHistory } from './node-history.ts'
@@ -12,20 +12,20 @@ const hourMs = 3_600_000
 export function historyHttp(clock: Clock, history: NodeHistory): HttpHandler {
   return ({ method, path, query }) => {
     if (path !== '/history') return undefined
-    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'method not allowed: use GET\n')
+    if (method !== 'GET' && method !== 'HEAD') return textResponse(405, 'method not allowed: use GET\n')
     const now = clock.unixMs()
     const to = Math.min(now, Number(query.get('to') ?? now))
     const from = Number(query.get('from') ?? to - hourMs)
-    if (!(from >= 0 && to >= from)) return textAnswer(400, 'from and to must be Unix milliseconds, with from <= to\n')
+    if (!(from >= 0 && to >= from)) return textResponse(400, 'from and to must be Unix milliseconds, with from <= to\n')
     const range = history.read(from, to)
     const report: HistoryReport = {
       unix_ms: now,
       version: productVersion,
       from: range.from,
       interval_ms: range.intervalMs,
-      figures: Object.fromEntries([...range.figures].map(([name, values]) => [name, values.map(shortNumber)])),
+      metrics: Object.fromEntries([...range.metrics].map(([name, values]) => [name, values.map(shortNumber)])),
     }
-    return jsonAnswer(200, report)
+    return jsonResponse(200, report)
   }
 }
 

@@ -1,12 +1,12 @@
 import type { Clock, DiskSpace, Timer } from '@stratakv/core'
 import type { LoopDelay } from '../loop-delay.ts'
 import type { PrometheusTelemetry } from '../prometheus-telemetry.ts'
-import { type CommandCounts, commandFigures } from './command-figures.ts'
-import { type FigureHistory, shortIntervalMs } from './figure-history.ts'
-import type { Figures } from './figure-ring.ts'
+import { type CommandCounts, commandMetrics } from './command-metrics.ts'
+import { type MetricHistory, shortIntervalMs } from './metric-history.ts'
+import type { MetricValues } from './metric-ring.ts'
 
 /** A point-in-time sample of a store. */
-export interface StoreMoment {
+export interface StoreSample {
   readonly regionCount: number
   readonly leaderCount: number
   /** All sizes are 0 when the disk space is not known. */
@@ -16,7 +16,7 @@ export interface StoreMoment {
 }
 
 /** Resource usage of the node's process. */
-export interface ProcessUse {
+export interface ProcessUsage {
   /** Cumulative since process start. */
   readonly cpuSeconds: number
   readonly memoryBytes: number
@@ -27,10 +27,10 @@ export interface NodeHistoryDeps {
   readonly telemetry: Pick<PrometheusTelemetry, 'distributions' | 'numbers'>
   /** Closed with the history. */
   readonly loopDelay: LoopDelay
-  readonly processUse: () => ProcessUse
-  readonly store: () => StoreMoment
+  readonly processUsage: () => ProcessUsage
+  readonly store: () => StoreSample
   /** Receives the samples. */
-  readonly figures: FigureHistory
+  readonly metrics: MetricHistory
 }
 
 /** Samples a node's key metrics into a history every 10 seconds. */
@@ -42,12 +42,12 @@ export class NodeHistory {
   constructor(deps: NodeHistoryDeps) {
     this.#deps = deps
     this.#before = this.#read()
-    this.#arm()
+    this.#schedule()
   }
 
   /** Returns the metrics between two Unix millisecond times. */
-  read(from: number, to: number): ReturnType<FigureHistory['read']> {
-    return this.#deps.figures.read(from, to, this.#deps.clock.unixMs())
+  read(from: number, to: number): ReturnType<MetricHistory['read']> {
+    return this.#deps.metrics.read(from, to, this.#deps.clock.unixMs())
   }
 
   close(): void {
@@ -56,38 +56,38 @@ export class NodeHistory {
   }
 
   /** Schedules a sample for the end of the current interval. */
-  #arm(): void {
+  #schedule(): void {
     const unixMs = this.#deps.clock.unixMs()
     const end = (Math.floor(unixMs / shortIntervalMs) + 1) * shortIntervalMs
     this.#timer = this.#deps.clock.after(end - unixMs, () => {
       const after = this.#read()
       // A timer can fire slightly early in wall-clock time, so the interval is identified by its midpoint.
-      this.#deps.figures.add(end - shortIntervalMs / 2, this.#figuresSince(this.#before, after))
+      this.#deps.metrics.add(end - shortIntervalMs / 2, this.#metricsSince(this.#before, after))
       this.#before = after
-      this.#arm()
+      this.#schedule()
     })
   }
 
   #read(): Reading {
-    const { clock, telemetry, processUse } = this.#deps
+    const { clock, telemetry, processUsage } = this.#deps
     return {
       at: clock.now(),
       commands: {
         durations: telemetry.distributions('tikv_grpc_msg_duration_seconds'),
         failures: telemetry.numbers('tikv_grpc_msg_fail_total'),
       },
-      process: processUse(),
+      process: processUsage(),
     }
   }
 
-  #figuresSince(before: Reading, after: Reading): Figures {
+  #metricsSince(before: Reading, after: Reading): MetricValues {
     const { store, loopDelay } = this.#deps
     const { regionCount, leaderCount, diskSpace, isThrottled } = store()
     // Two readings can coincide only if the machine was suspended.
     const seconds = Math.max(0.001, (after.at - before.at) / 1000)
     const delay = loopDelay.take()
     return new Map([
-      ...commandFigures(before.commands, after.commands, seconds),
+      ...commandMetrics(before.commands, after.commands, seconds),
       ['cpu_cores', (after.process.cpuSeconds - before.process.cpuSeconds) / seconds],
       ['memory_bytes', after.process.memoryBytes],
       ...(delay === undefined ? [] : ([['loop_delay_p99_ms', delay.p99Ms]] as const)),
@@ -103,5 +103,5 @@ export class NodeHistory {
 interface Reading {
   readonly at: number
   readonly commands: CommandCounts
-  readonly process: ProcessUse
+  readonly process: ProcessUsage
 }

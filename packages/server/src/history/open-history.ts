@@ -2,10 +2,10 @@ import type { FileSystem, HttpHandler } from '@stratakv/core'
 import type { ComposedNode } from '../composed-node.ts'
 import { systemLoopDelay } from '../loop-delay.ts'
 import type { PrometheusTelemetry } from '../prometheus-telemetry.ts'
-import { FigureHistory } from './figure-history.ts'
 import { historyHttp } from './history-http.ts'
-import { HistoryKeeper } from './history-keeper.ts'
-import { NodeHistory, type ProcessUse } from './node-history.ts'
+import { HistoryPersister } from './history-persister.ts'
+import { MetricHistory } from './metric-history.ts'
+import { NodeHistory, type ProcessUsage } from './node-history.ts'
 
 /** The history of a node, served over HTTP. */
 export interface ServedHistory {
@@ -14,7 +14,7 @@ export interface ServedHistory {
 }
 
 /** Where a node's metric history is saved. */
-export interface HistoryPlace {
+export interface HistoryLocation {
   readonly fs: FileSystem
   readonly path: string
 }
@@ -27,17 +27,18 @@ export interface HistoryPlace {
 export async function openHistory(
   node: ComposedNode,
   telemetry: PrometheusTelemetry,
-  place: HistoryPlace | undefined,
+  location: HistoryLocation | undefined,
 ): Promise<ServedHistory> {
   const { clock, logger } = node
-  const figures = new FigureHistory()
-  const keeper = place && (await HistoryKeeper.open({ fs: place.fs, clock, logger }, place.path, figures))
+  const metrics = new MetricHistory()
+  const persister =
+    location && (await HistoryPersister.open({ fs: location.fs, clock, logger }, location.path, metrics))
   const history = new NodeHistory({
-    figures,
+    metrics,
     clock,
     telemetry,
     loopDelay: systemLoopDelay(),
-    processUse,
+    processUsage,
     store: () => ({
       regionCount: node.regions.length,
       leaderCount: node.leaderCount,
@@ -49,20 +50,20 @@ export async function openHistory(
     http: historyHttp(clock, history),
     async close() {
       history.close()
-      await keeper?.close()
+      await persister?.close()
     },
   }
 }
 
 const microsecondsInSecond = 1e6
 
-function processUse(): ProcessUse {
+function processUsage(): ProcessUsage {
   const { user, system } = process.cpuUsage()
   return { cpuSeconds: (user + system) / microsecondsInSecond, memoryBytes: process.memoryUsage.rss() }
 }
 
 function isThrottled({ flowControl }: ComposedNode): boolean {
   if (flowControl === undefined) return false
-  const { bytesPerSecond, refusedShare } = flowControl.controller.limits
-  return bytesPerSecond !== Number.POSITIVE_INFINITY || refusedShare > 0
+  const { bytesPerSecond, discardRatio } = flowControl.controller.limits
+  return bytesPerSecond !== Number.POSITIVE_INFINITY || discardRatio > 0
 }

@@ -1,4 +1,4 @@
-import { type HttpHandler, jsonAnswer, textAnswer } from '@stratakv/core'
+import { type HttpHandler, jsonResponse, textResponse } from '@stratakv/core'
 import { type Logger, type LogLevel, logLevels } from './logger.ts'
 
 /**
@@ -9,14 +9,15 @@ export function logLevelHttp(logger: Logger, next: HttpHandler): HttpHandler {
   return (request) => {
     const { method, path, body } = request
     const isLog = path === '/pd/api/v1/admin/log'
-    const asked = method === 'POST' && path === '/pd/api/v1/config' ? logLevelOption(jsonIn(body)) : undefined
-    if (!isLog && asked === undefined) return next(request)
-    if (method !== 'POST') return jsonAnswer(405, `method ${method} is not allowed here`)
-    const level = logLevels.find((each) => each === (isLog ? jsonIn(body) : asked))
-    if (level === undefined) return jsonAnswer(400, `log level must be one of ${logLevels.join(', ')}`)
-    if (logger.setLevel === undefined) return jsonAnswer(501, 'the log level is controlled by the embedding application')
+    const requested = method === 'POST' && path === '/pd/api/v1/config' ? logLevelOption(jsonIn(body)) : undefined
+    if (!isLog && requested === undefined) return next(request)
+    if (method !== 'POST') return jsonResponse(405, `method ${method} is not allowed here`)
+    const level = logLevels.find((each) => each === (isLog ? jsonIn(body) : requested))
+    if (level === undefined) return jsonResponse(400, `log level must be one of ${logLevels.join(', ')}`)
+    if (logger.setLevel === undefined)
+      return jsonResponse(501, 'the log level is controlled by the embedding application')
     logger.setLevel(level)
-    return jsonAnswer(200, 'The log level is updated.')
+    return jsonResponse(200, 'The log level is updated.')
   }
 }
 
@@ -29,16 +30,20 @@ const tikvLevels: Readonly<Record<string, LogLevel>> = { trace: 'debug', warning
 export function storeLogLevelHttp(logger: Logger): HttpHandler {
   return ({ method, path, body }) => {
     if (path !== '/log-level') return undefined
-    if (method !== 'PUT') return textAnswer(405, 'method not allowed: use PUT\n')
-    const asked = (jsonIn(body) as Record<string, unknown> | null | undefined)?.['log-level']
+    if (method !== 'PUT') return textResponse(405, 'method not allowed: use PUT\n')
+    const requested = (jsonIn(body) as Record<string, unknown> | null | undefined)?.['log-level']
     const level =
-      logLevels.find((each) => each === asked) ??
-      (Object.hasOwn(tikvLevels, String(asked)) ? tikvLevels[String(asked)] : undefined)
+      logLevels.find((each) => each === requested) ??
+      (Object.hasOwn(tikvLevels, String(requested)) ? tikvLevels[String(requested)] : undefined)
     if (level === undefined)
-      return textAnswer(400, `send a JSON object such as {"log-level": "debug"}. Levels are ${logLevels.join(', ')}\n`)
-    if (logger.setLevel === undefined) return textAnswer(501, 'the log level is controlled by the embedding application\n')
+      return textResponse(
+        400,
+        `send a JSON object such as {"log-level": "debug"}. Levels are ${logLevels.join(', ')}\n`,
+      )
+    if (logger.setLevel === undefined)
+      return textResponse(501, 'the log level is controlled by the embedding application\n')
     logger.setLevel(level)
-    return textAnswer(200, '')
+    return textResponse(200, '')
   }
 }
 

@@ -1,22 +1,22 @@
 /**
  * TiKV's text log format, which its dashboards and collectors parse:
  *
- *     [2026/11/25 22:28:14.123 +00:00] [INFO] [<unknown>] ["shutting down"] [signal=SIGTERM]
+ *     [2026/11/25 22:28:14.123 +00:00] [INFO] [server] ["shutting down"] [signal=SIGTERM]
  *
- * Time, level, source file, message, fields. A value is quoted as a JSON string if it contains a space, a control character or one of `"=[]`.
+ * Time, level, component, message, fields. TiKV has the source location where we have the component, because positions
+ * in a bundle are not useful. A value is quoted as a JSON string if it contains a space, a control
+ * character or one of `"=[]`.
  */
-
-/** Placeholder for TiKV's source location, because positions in a bundle are not useful. */
-const unknownSource = '<unknown>'
 
 /** Formats one log line, with its newline. `fields` appear in insertion order. */
 export function textLine(
   time: string,
   level: string,
+  component: string,
   message: string,
   fields: Readonly<Record<string, unknown>>,
 ): string {
-  let line = `[${time}] [${level}] [${unknownSource}] [${quoted(message)}]`
+  let line = `[${time}] [${level}] [${quoted(component)}] [${quoted(message)}]`
   for (const [name, value] of Object.entries(fields)) line += ` [${quoted(name)}=${quoted(textOf(value))}]`
   return `${line}\n`
 }

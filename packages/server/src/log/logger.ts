@@ -5,6 +5,8 @@ import { logTime, textLine } from './log-line.ts'
 
 /** Fields that are logged with a message. The names `time`, `level` and `message` are reserved for the line itself. */
 export type LogFields = Readonly<Record<string, unknown>> & {
+  /** The subsystem that logs, such as `raftstore`, `pd` or `gc`. Default: `server`. */
+  readonly component?: string
   readonly time?: never
   readonly level?: never
   readonly message?: never
@@ -53,6 +55,13 @@ export function silentLogger(): Logger {
   return { debug() {}, info() {}, warn() {}, error() {} }
 }
 
+/** Returns a logger that adds `component` to each message that has none. */
+export function withComponent(logger: Logger, component: string): Logger {
+  const at = (level: Exclude<LogLevel, 'fatal'>) => (message: string, fields?: LogFields) =>
+    logger[level](message, { component, ...fields })
+  return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') }
+}
+
 /**
  * Creates a pino logger that writes TiKV's log formats, so that TiKV's log tools can parse them. Writes are
  * synchronous, so nothing is lost on exit. Lines that cannot be written, for example on a full disk, are dropped,
@@ -75,11 +84,13 @@ export function pinoLogger(deps: { readonly clock: Clock }, options: LogOptions)
     },
     options.format === 'json' ? output : textOutput(output),
   )
+  const at = (level: LogLevel) => (message: string, fields?: LogFields) =>
+    log[level](showBigints({ component: 'server', ...fields }), message)
   return {
-    debug: (message, fields = {}) => log.debug(showBigints(fields), message),
-    info: (message, fields = {}) => log.info(showBigints(fields), message),
-    warn: (message, fields = {}) => log.warn(showBigints(fields), message),
-    error: (message, fields = {}) => log.error(showBigints(fields), message),
+    debug: at('debug'),
+    info: at('info'),
+    warn: at('warn'),
+    error: at('error'),
     setLevel: (level) => {
       checkArgument('level', level, validLevel)
       log.level = level
@@ -97,8 +108,8 @@ function showBigints(fields: LogFields): LogFields {
 function textOutput(output: LogOutput): LogOutput {
   return {
     write(line) {
-      const { level, time, message, ...fields } = JSON.parse(line) as { level: string; time: string; message: string }
-      output.write(textLine(time, level, message, fields))
+      const { level, time, component, message, ...fields } = JSON.parse(line)
+      output.write(textLine(time, level, component, message, fields))
     },
   }
 }

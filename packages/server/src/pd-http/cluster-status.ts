@@ -1,13 +1,13 @@
 import { checkArgument, is } from '@stratakv/core'
 import type { ClusterStatus, SchedulerStatus, StoreStatus } from '@stratakv/dashboard'
-import type { PdRegions, PdStore, PdStores } from './pd-answers.ts'
-import { type PdHttp, PdHttpRefusedError, validPdHttp } from './pd-http.ts'
+import { type PdHttp, PdHttpStatusError, validPdHttp } from './pd-http.ts'
+import type { PdRegions, PdStore, PdStores } from './pd-responses.ts'
 import { drainOf } from './store-drains.ts'
 
 /** The slow score at which evict-slow-store-scheduler, if enabled, evicts a store's leaders. */
 const minSlowScore = 80
 /** Operators that finished within this window are used to estimate the remaining time. */
-const paceSeconds = 30
+const rateWindowSeconds = 30
 
 /**
  * Queries PD for the cluster status. Fields that an older PD does not provide are omitted.
@@ -18,7 +18,7 @@ export async function clusterStatus(pd: PdHttp, unixSeconds: number): Promise<Cl
   checkArgument('unixSeconds', unixSeconds, is.number(0))
   const regionCount = async (check: string) => (await pd.get<PdRegions>(`/regions/check/${check}`)).count
   const [members, stores, stats, missing, pending, down, names, running, ended] = await Promise.all([
-    pd.get<MembersAnswer>('/members'),
+    pd.get<MembersResponse>('/members'),
     pd.get<PdStores>('/stores'),
     pd.get<{ readonly count: number }>('/stats/region'),
     regionCount('miss-peer'),
@@ -27,21 +27,21 @@ export async function clusterStatus(pd: PdHttp, unixSeconds: number): Promise<Cl
     pd.get<readonly string[] | null>('/schedulers'),
     pd.get<readonly string[] | null>('/operators'),
     // PD returns an error if no operator has finished.
-    unlessRefused(pd.get<readonly string[] | null>(`/operators/records?from=${unixSeconds - paceSeconds}`)),
+    undefinedIfRejected(pd.get<readonly string[] | null>(`/operators/records?from=${unixSeconds - rateWindowSeconds}`)),
   ])
   const moves = countByReason(running ?? [])
   const schedulers = (names ?? []).map(async (name): Promise<SchedulerStatus> => {
     // PD has had this endpoint since 6.3, and only for some schedulers.
-    const told = await unlessRefused(pd.get<Diagnosis>(`/schedulers/diagnostic/${name}`))
+    const diagnosis = await undefinedIfRejected(pd.get<Diagnosis>(`/schedulers/diagnostic/${name}`))
     const reason = name.replace(/-scheduler$/, '')
     // Some schedulers include running operators in their waiting count.
-    const leftCount = Math.max(told?.waiting_moves ?? 0, moves.get(reason) ?? 0)
-    const seconds = secondsLeft(leftCount, finishTimes(ended ?? [], reason))
+    const remainingCount = Math.max(diagnosis?.waiting_moves ?? 0, moves.get(reason) ?? 0)
+    const seconds = secondsLeft(remainingCount, finishTimes(ended ?? [], reason))
     return {
       name,
-      ...(told === undefined ? {} : { status: told.status }),
-      summary: told?.summary ?? '',
-      waiting_moves: told?.waiting_moves ?? 0,
+      ...(diagnosis === undefined ? {} : { status: diagnosis.status }),
+      summary: diagnosis?.summary ?? '',
+      waiting_moves: diagnosis?.waiting_moves ?? 0,
       ...(seconds === undefined ? {} : { seconds_left: seconds }),
     }
   })
@@ -55,11 +55,11 @@ export async function clusterStatus(pd: PdHttp, unixSeconds: number): Promise<Cl
       down_peer_count: down,
     },
     schedulers: (await Promise.all(schedulers)).sort((left, right) => (left.name < right.name ? -1 : 1)),
-    moves: [...moves].map(([reason, count]) => ({ reason, count })),
+    operators: [...moves].map(([reason, count]) => ({ reason, count })),
   }
 }
 
-interface MembersAnswer {
+interface MembersResponse {
   readonly members: readonly unknown[]
   readonly leader?: { readonly name?: string }
 }
@@ -71,18 +71,18 @@ interface Diagnosis {
   readonly waiting_moves?: number
 }
 
-async function unlessRefused<T>(answer: Promise<T>): Promise<T | undefined> {
+async function undefinedIfRejected<T>(response: Promise<T>): Promise<T | undefined> {
   try {
-    return await answer
+    return await response
   } catch (error) {
-    if (error instanceof PdHttpRefusedError) return undefined
+    if (error instanceof PdHttpStatusError) return undefined
     throw error
   }
 }
 
-function storeStatus(answer: PdStore): StoreStatus {
-  const { store, status } = answer
-  const drain = drainOf(answer)
+function storeStatus(response: PdStore): StoreStatus {
+  const { store, status } = response
+  const drain = drainOf(response)
   const notes = [
     ...(drain === undefined ? [] : ['drained']),
     ...(status.is_busy ? ['busy'] : []),
@@ -131,8 +131,8 @@ function finishTimes(ended: readonly string[], reason: string): number[] {
 }
 
 /** Estimates how long `remainingCount` operators will take at the rate of the finished ones; `undefined` if unknown. */
-export function secondsLeft(leftCount: number, endedUnixMs: readonly number[]): number | undefined {
-  if (leftCount === 0 || endedUnixMs.length < 2) return undefined
+export function secondsLeft(remainingCount: number, endedUnixMs: readonly number[]): number | undefined {
+  if (remainingCount === 0 || endedUnixMs.length < 2) return undefined
   const spanMs = Math.max(...endedUnixMs) - Math.min(...endedUnixMs)
-  return Math.ceil((leftCount * spanMs) / (endedUnixMs.length - 1) / 1000)
+  return Math.ceil((remainingCount * spanMs) / (endedUnixMs.length - 1) / 1000)
 }

@@ -14,8 +14,8 @@ export class PdHttpUnreachableError extends StrataError {
 }
 
 /** PD responded with an HTTP error status. */
-export class PdHttpRefusedError extends StrataError {
-  readonly code = 'PD_HTTP_REFUSED'
+export class PdHttpStatusError extends StrataError {
+  readonly code = 'PD_HTTP_STATUS'
   readonly status: number
   /** Method and path. */
   readonly request: string
@@ -36,11 +36,11 @@ export interface PdHttpOptions {
 const validOptions = is.object<PdHttpOptions>({ endpoints: is.arrayOf(is.string), security: validChannelSecurity })
 export const validPdHttp = is.implementing('PdHttp', 'get', 'change')
 
-const maxAnswerMs = 10_000
-const version1 = '/pd/api/v1'
+const requestTimeoutMs = 10_000
+const apiV1Prefix = '/pd/api/v1'
 
 /** Sends one HTTP request. */
-export type CarryHttp = (call: HttpCall) => Promise<Pick<HttpReply, 'status' | 'text'>>
+export type HttpTransport = (call: HttpCall) => Promise<Pick<HttpReply, 'status' | 'text'>>
 
 /**
  * A client for the HTTP API of StrataKV's or upstream PD. Any member accepts a request and forwards it to the leader.
@@ -48,10 +48,10 @@ export type CarryHttp = (call: HttpCall) => Promise<Pick<HttpReply, 'status' | '
 export class PdHttp {
   readonly #addresses: readonly string[]
   readonly #security: ChannelSecurityOptions | undefined
-  readonly #send: CarryHttp
+  readonly #send: HttpTransport
 
   /** @param send the transport; default: the network */
-  constructor(options: PdHttpOptions, send: CarryHttp = callHttp) {
+  constructor(options: PdHttpOptions, send: HttpTransport = callHttp) {
     checkArgument('options', options, validOptions)
     checkArgument('send', send, is.function)
     const { endpoints, security } = options
@@ -60,26 +60,26 @@ export class PdHttp {
     this.#security = security
   }
 
-  /** GETs the JSON at a path under `/pd/api/v1`. @throws PdHttpUnreachableError, PdHttpRefusedError */
+  /** GETs the JSON at a path under `/pd/api/v1`. @throws PdHttpUnreachableError, PdHttpStatusError */
   async get<T>(path: string, signal?: AbortSignal): Promise<T> {
     checkArgument('path', path, is.string)
-    return JSON.parse(await this.#call({ method: 'GET', path: `${version1}${path}`, signal })) as T
+    return JSON.parse(await this.#call({ method: 'GET', path: `${apiV1Prefix}${path}`, signal })) as T
   }
 
   /**
    * Sends a mutating request. It may be applied twice if a response is lost. @throws PdHttpUnreachableError,
-   * PdHttpRefusedError
+   * PdHttpStatusError
    */
   async change(method: 'POST' | 'DELETE', path: string, body?: unknown, signal?: AbortSignal): Promise<void> {
     checkArgument('method', method, is.oneOf('POST', 'DELETE'))
     checkArgument('path', path, is.string)
-    await this.#call({ method, path: `${version1}${path}`, body, signal })
+    await this.#call({ method, path: `${apiV1Prefix}${path}`, body, signal })
   }
 
   /**
    * Calls a path under `/pd/api/v2` and returns the parsed response. A mutation may be applied twice if a response is
    * lost.
-   * @throws PdHttpUnreachableError, PdHttpRefusedError
+   * @throws PdHttpUnreachableError, PdHttpStatusError
    */
   async callV2<T>(method: 'GET' | 'POST' | 'PUT' | 'PATCH', path: string, body?: unknown): Promise<T> {
     checkArgument('method', method, is.oneOf('GET', 'POST', 'PUT', 'PATCH'))
@@ -91,18 +91,22 @@ export class PdHttp {
    * GETs an absolute path, including its query, and returns the response regardless of its status. @throws
    * PdHttpUnreachableError
    */
-  ask(path: string, signal?: AbortSignal): ReturnType<CarryHttp> {
-    return this.#first({ method: 'GET', path, signal, security: this.#security, timeoutMs: maxAnswerMs })
+  getRaw(path: string, signal?: AbortSignal): ReturnType<HttpTransport> {
+    return this.#sendToAnyMember({ method: 'GET', path, signal, security: this.#security, timeoutMs: requestTimeoutMs })
   }
 
   async #call(call: Pick<HttpCall, 'method' | 'path' | 'body' | 'signal'>): Promise<string> {
-    const { status, text } = await this.#first({ ...call, security: this.#security, timeoutMs: maxAnswerMs })
-    if (status !== 200) throw new PdHttpRefusedError(`${call.method} ${call.path}`, status, plain(text))
+    const { status, text } = await this.#sendToAnyMember({
+      ...call,
+      security: this.#security,
+      timeoutMs: requestTimeoutMs,
+    })
+    if (status !== 200) throw new PdHttpStatusError(`${call.method} ${call.path}`, status, errorText(text))
     return text
   }
 
   /** Tries the members in order and returns the first response. */
-  async #first(call: Omit<HttpCall, 'address'>): ReturnType<CarryHttp> {
+  async #sendToAnyMember(call: Omit<HttpCall, 'address'>): ReturnType<HttpTransport> {
     checkArgument('path', call.path, is.string)
     checkArgument('signal', call.signal, is.optional(is.abortSignal))
     let cause: unknown
@@ -120,7 +124,7 @@ export class PdHttp {
 }
 
 /** Unquotes an error body, because PD encodes most errors as JSON strings. */
-function plain(text: string): string {
+function errorText(text: string): string {
   try {
     const parsed: unknown = JSON.parse(text)
     return typeof parsed === 'string' ? parsed : text

@@ -1,6 +1,6 @@
 import { checkArgument, is } from '@stratakv/core'
-import type { PdStore } from './pd-answers.ts'
-import { type PdHttp, PdHttpRefusedError, validPdHttp } from './pd-http.ts'
+import { type PdHttp, PdHttpStatusError, validPdHttp } from './pd-http.ts'
+import type { PdStore } from './pd-responses.ts'
 
 /** A drain: a store's leaders are temporarily evicted because it is about to be restarted. */
 export interface StoreDrain {
@@ -51,7 +51,7 @@ export class StoreDrains {
       return settings?.['store-id-ranges']?.[storeId] !== undefined
     } catch (error) {
       // The scheduler exists only while it has at least one store.
-      if (error instanceof PdHttpRefusedError && error.status === 404) return false
+      if (error instanceof PdHttpStatusError && error.status === 404) return false
       throw error
     }
   }
@@ -75,7 +75,7 @@ export class StoreDrains {
     try {
       await this.#pd.change('DELETE', `/schedulers/${scheduler}-${storeId}`, undefined, signal)
     } catch (error) {
-      if (!(error instanceof PdHttpRefusedError && error.status === 404)) throw error
+      if (!(error instanceof PdHttpStatusError && error.status === 404)) throw error
     }
     // An empty value removes a label.
     await this.#label(storeId, '', signal)

@@ -1,4 +1,4 @@
-import { type Profile, ProfileBuilder, type ValueMeaning } from '@stratakv/profiler/stacks'
+import { type Profile, ProfileBuilder, type SampleType } from '@stratakv/profiler/stacks'
 import type { PrometheusTelemetry } from '../prometheus-telemetry.ts'
 
 /** The wait-time histograms and what each one waits for. Where available, they are labeled by command. */
@@ -8,7 +8,7 @@ const waits: readonly (readonly [metric: string, cause: string])[] = [
   ['tikv_scheduler_throttle_duration_seconds', 'flow control'],
 ]
 
-const contentions: ValueMeaning = { type: 'contentions', unit: 'count' }
+const contentions: SampleType = { type: 'contentions', unit: 'count' }
 
 /**
  * Builds a profile of command wait times since process start, in the format of Go's `mutex` profile. A store is
@@ -41,7 +41,7 @@ export function waitProfile(telemetry: Pick<PrometheusTelemetry, 'distributions'
  * @param unixMs the current time
  */
 export function resourceProfile(resources: readonly string[], unixMs: number): Profile {
-  const meaning: ValueMeaning = { type: 'resources', unit: 'count' }
+  const meaning: SampleType = { type: 'resources', unit: 'count' }
   const builder = new ProfileBuilder([meaning])
   for (const name of resources) builder.add(builder.stack(0, builder.frame({ name, file: '', line: 0 })), [1])
   return builder.build({ unixMs, durationMs: 0 }, { of: meaning, amount: 1 })

@@ -2,17 +2,17 @@ import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
 import {
   type Clock,
-  type HttpAnswer,
   type HttpHandler,
   type HttpRequest,
+  type HttpResponse,
   type MaybePromise,
   StrataError,
-  textAnswer,
+  textResponse,
 } from '@stratakv/core'
 import type { ContinuousProfiler } from '@stratakv/profiler'
 import type { NodeProfiler } from '../node-profiler.ts'
 import type { PrometheusTelemetry } from '../prometheus-telemetry.ts'
-import { type ProfileForm, profileForm } from './profile-form.ts'
+import { negotiateProfileFormat, type ProfileFormat } from './profile-format.ts'
 
 export interface PprofHttpDeps {
   readonly clock: Clock
@@ -26,40 +26,40 @@ export interface PprofHttpOptions {
    * The format of `profile` for clients that accept any type, such as curl. TiKV sends them an SVG, and PD a pprof
    * protobuf.
    */
-  readonly anyForm: ProfileForm
+  readonly defaultFormat: ProfileFormat
 }
 
 /** The inputs of a profile handler. */
 interface PprofCall extends PprofHttpDeps {
   readonly running: ContinuousProfiler
   readonly request: HttpRequest
-  readonly anyForm: ProfileForm
+  readonly defaultFormat: ProfileFormat
 }
 
 interface PprofPath {
   /** Shown on the index page. */
-  readonly about: string
-  readonly answer: (call: PprofCall) => MaybePromise<HttpAnswer>
+  readonly description: string
+  readonly handle: (call: PprofCall) => MaybePromise<HttpResponse>
 }
 
-const secondsDefault = 10
+const defaultSeconds = 10
 /** Captures are capped at this duration, because clients and proxies time out idle connections. */
 const maxSeconds = 60
 
 const paths: Readonly<Record<string, PprofPath>> = {
-  profile: { about: `CPU profile, default ?seconds=${secondsDefault}`, answer: cpuAnswer },
-  heap: { about: 'allocation sites of live objects', answer: heapAnswer },
-  allocs: { about: 'the same as heap', answer: heapAnswer },
-  heap_list: { about: 'stored heap profiles, for heap?name=', answer: heapListAnswer },
-  heap_activate: { about: 'no effect', answer: heapSwitchAnswer },
-  heap_deactivate: { about: 'no effect', answer: heapSwitchAnswer },
+  profile: { description: `CPU profile, default ?seconds=${defaultSeconds}`, handle: handleCpu },
+  heap: { description: 'allocation sites of live objects', handle: handleHeap },
+  allocs: { description: 'the same as heap', handle: handleHeap },
+  heap_list: { description: 'stored heap profiles, for heap?name=', handle: handleHeapList },
+  heap_activate: { description: 'no effect', handle: handleHeapToggle },
+  heap_deactivate: { description: 'no effect', handle: handleHeapToggle },
   goroutine: {
-    about: 'active resources such as sockets and timers; as text with ?debug=1',
-    answer: activityAnswer,
+    description: 'active resources such as sockets and timers; as text with ?debug=1',
+    handle: handleActivity,
   },
-  mutex: { about: 'command wait times', answer: waitAnswer },
-  block: { about: 'the same as mutex', answer: waitAnswer },
-  cmdline: { about: 'the command line of the process', answer: () => textAnswer(200, process.argv.join('\0')) },
+  mutex: { description: 'command wait times', handle: handleWaits },
+  block: { description: 'the same as mutex', handle: handleWaits },
+  cmdline: { description: 'the command line of the process', handle: () => textResponse(200, process.argv.join('\0')) },
 }
 
 /**
@@ -67,94 +67,102 @@ const paths: Readonly<Record<string, PprofPath>> = {
  * NgMonitoring and browsers. Each request has its own capture: captures can run concurrently, and one is aborted when
  * its client disconnects.
  */
-export function pprofHttp(deps: PprofHttpDeps, { anyForm }: PprofHttpOptions): HttpHandler {
+export function pprofHttp(deps: PprofHttpDeps, { defaultFormat }: PprofHttpOptions): HttpHandler {
   return (request) => {
     // The index page's relative links need the trailing slash.
     if (request.path === '/debug/pprof') {
-      return { ...textAnswer(301, 'see pprof/\n'), headers: { location: 'pprof/' } }
+      return { ...textResponse(301, 'see pprof/\n'), headers: { location: 'pprof/' } }
     }
     const [, name] = /^\/debug\/pprof\/(\w*)$/.exec(request.path) ?? []
     if (name === undefined || (name !== '' && !Object.hasOwn(paths, name))) return undefined
-    if (request.method !== 'GET' && request.method !== 'HEAD') return refusal(405, 'method not allowed: use GET')
-    if (name === '') return listAnswer()
+    if (request.method !== 'GET' && request.method !== 'HEAD') return pprofError(405, 'method not allowed: use GET')
+    if (name === '') return indexResponse()
     const profiler = deps.profiler()
     if (profiler === undefined) {
-      return refusal(501, 'profiling is not enabled on this node; another node in the process or the embedding application may provide it')
+      return pprofError(
+        501,
+        'profiling is not enabled on this node; another node in the process or the embedding application may provide it',
+      )
     }
-    const answer = async () => paths[name]!.answer({ ...deps, running: await profiler.get(), request, anyForm })
-    return answer().catch((error) => {
-      if (error instanceof StrataError) return refusal(503, error.message)
+    const handle = async () => paths[name]!.handle({ ...deps, running: await profiler.get(), request, defaultFormat })
+    return handle().catch((error) => {
+      if (error instanceof StrataError) return pprofError(503, error.message)
       throw error
     })
   }
 }
 
 /** `go tool pprof` shows the text of an error only with this header. */
-export function refusal(status: number, text: string): HttpAnswer {
-  return { ...textAnswer(status, `${text}\n`), headers: { 'x-go-pprof': '1' } }
+export function pprofError(status: number, text: string): HttpResponse {
+  return { ...textResponse(status, `${text}\n`), headers: { 'x-go-pprof': '1' } }
 }
 
-function listAnswer(): HttpAnswer {
-  const rows = Object.entries(paths).map(([name, { about }]) => `<li><a href="${name}">${name}</a>: ${about}</li>\n`)
+function indexResponse(): HttpResponse {
+  const rows = Object.entries(paths).map(
+    ([name, { description }]) => `<li><a href="${name}">${name}</a>: ${description}</li>\n`,
+  )
   const body = `<!doctype html>\n<html lang="en">\n<title>Profiles</title>\n<ul>\n${rows.join('')}</ul>\n</html>\n`
   return { status: 200, contentType: 'text/html; charset=utf-8', body }
 }
 
-async function cpuAnswer({ request, running, anyForm }: PprofCall): Promise<HttpAnswer> {
+async function handleCpu({ request, running, defaultFormat }: PprofCall): Promise<HttpResponse> {
   const { query, signal, headers } = request
   for (const name of ['seconds', 'frequency']) {
     const text = query.get(name) ?? '1'
     if (/^0*[1-9]\d{0,8}$/.test(text)) continue
-    return refusal(400, `${name} must be a positive integer, got ${text}. A profile lasts at most ${maxSeconds} seconds`)
+    return pprofError(
+      400,
+      `${name} must be a positive integer, got ${text}. A profile lasts at most ${maxSeconds} seconds`,
+    )
   }
-  const seconds = Math.min(maxSeconds, Number(query.get('seconds') ?? secondsDefault))
+  const seconds = Math.min(maxSeconds, Number(query.get('seconds') ?? defaultSeconds))
   const data = await running.capture('cpu', seconds * 1000, signal)
-  const about = { name: 'cpu_profile', type: 'cpu', title: `CPU time over ${seconds} s` }
-  return profileAnswer(data, profileForm(headers, anyForm), about)
+  const description = { name: 'cpu_profile', type: 'cpu', title: `CPU time over ${seconds} s` }
+  return profileResponse(data, negotiateProfileFormat(headers, defaultFormat), description)
 }
 
-async function heapAnswer({ request, running }: PprofCall): Promise<HttpAnswer> {
+async function handleHeap({ request, running }: PprofCall): Promise<HttpResponse> {
   const { query, headers, signal } = request
   const name = query.get('name')
   const [, unixMs] = /^heap-(\d{1,15})$/.exec(name ?? '') ?? []
   const stored = { kind: 'heap', thread: 'main', unixMs: Number(unixMs), durationMs: 0 } as const
   const data = name === null ? await running.capture('heap', 0, signal) : await running.profiles.read(stored)
-  if (data === undefined) return refusal(400, `heap profile ${name} not found: heap_list lists the available ones`)
-  const about = { name: 'heap', type: 'inuse_space', title: 'Heap in use' }
-  return profileAnswer(data, profileForm(headers, 'pprof'), about)
+  if (data === undefined) return pprofError(400, `heap profile ${name} not found: heap_list lists the available ones`)
+  const description = { name: 'heap', type: 'inuse_space', title: 'Heap in use' }
+  return profileResponse(data, negotiateProfileFormat(headers, 'pprof'), description)
 }
 
 /** Uses TiKV's format: one line per profile, newest first. */
-function heapListAnswer({ running }: PprofCall): HttpAnswer {
+function handleHeapList({ running }: PprofCall): HttpResponse {
   const stored = running.profiles.list({ kind: 'heap' }).filter(({ state }) => state === 'finished')
-  return textAnswer(200, stored.map(({ unixMs }) => `heap-${unixMs}\t\t${new Date(unixMs).toISOString()}`).join('\n'))
+  return textResponse(200, stored.map(({ unixMs }) => `heap-${unixMs}\t\t${new Date(unixMs).toISOString()}`).join('\n'))
 }
 
 /** In TiKV, heap profiles are stored only between two such requests. */
-function heapSwitchAnswer(): HttpAnswer {
-  return textAnswer(200, 'heap profiles are stored continuously, unless continuous-profiling.enable is false\n')
+function handleHeapToggle(): HttpResponse {
+  return textResponse(200, 'heap profiles are stored continuously, unless continuous-profiling.enable is false\n')
 }
 
-async function activityAnswer({ request, running, clock }: PprofCall): Promise<HttpAnswer> {
+async function handleActivity({ request, running, clock }: PprofCall): Promise<HttpResponse> {
   if ((request.query.get('debug') ?? '0') !== '0') {
-    return textAnswer(200, new TextDecoder().decode(await running.capture('activity', 0)))
+    return textResponse(200, new TextDecoder().decode(await running.capture('activity', 0)))
   }
   const { encodeProfile } = await import('@stratakv/profiler/stacks')
   const { resourceProfile } = await import('./count-profiles.ts')
   const data = await encodeProfile(resourceProfile(process.getActiveResourcesInfo(), clock.unixMs()))
-  const about = { name: 'goroutine', type: 'resources', title: 'Active resources' }
-  return profileAnswer(data, profileForm(request.headers, 'pprof'), about)
+  const description = { name: 'goroutine', type: 'resources', title: 'Active resources' }
+  return profileResponse(data, negotiateProfileFormat(request.headers, 'pprof'), description)
 }
 
-async function waitAnswer({ request, telemetry, clock }: PprofCall): Promise<HttpAnswer> {
+async function handleWaits({ request, telemetry, clock }: PprofCall): Promise<HttpResponse> {
   const { encodeProfile } = await import('@stratakv/profiler/stacks')
   const { waitProfile } = await import('./count-profiles.ts')
   const data = await encodeProfile(waitProfile(telemetry, clock.unixMs()))
-  const about = { name: 'mutex', type: 'delay', title: 'Command wait time since startup' }
-  return profileAnswer(data, profileForm(request.headers, 'pprof'), about)
+  const description = { name: 'mutex', type: 'delay', title: 'Command wait time since startup' }
+  return profileResponse(data, negotiateProfileFormat(request.headers, 'pprof'), description)
 }
 
-interface ProfileAbout {
+interface ProfileDescription {
   /** The download file name. */
   readonly name: string
   /** The sample type shown in a flame graph. */
@@ -163,17 +171,17 @@ interface ProfileAbout {
 }
 
 /** @param data a gzipped message of profile.proto */
-async function profileAnswer(
+async function profileResponse(
   data: Uint8Array,
-  form: ProfileForm,
-  { name, type, title }: ProfileAbout,
-): Promise<HttpAnswer> {
-  if (form === 'image') {
+  format: ProfileFormat,
+  { name, type, title }: ProfileDescription,
+): Promise<HttpResponse> {
+  if (format === 'image') {
     const { decodeProfile, flameImage, stackTree } = await import('@stratakv/profiler/stacks')
     const body = flameImage(stackTree(await decodeProfile(data), type), title)
     return { status: 200, contentType: 'image/svg+xml', body }
   }
-  const body = form === 'unzipped' ? await promisify(gunzip)(data) : data
+  const body = format === 'unzipped' ? await promisify(gunzip)(data) : data
   const headers = { 'content-disposition': `attachment; filename="${name}"` }
   return { status: 200, contentType: 'application/octet-stream', body, headers }
 }

@@ -1,4 +1,4 @@
-import { type HttpHandler, jsonAnswer, textAnswer } from '@stratakv/core'
+import { type HttpHandler, jsonResponse, textResponse } from '@stratakv/core'
 import type { ComposedNode } from '../composed-node.ts'
 import { LoopStalls } from './loop-stalls.ts'
 import type { SlowCommand, SlowCommands } from './slow-commands.ts'
@@ -31,18 +31,18 @@ export interface SlowReport {
 }
 
 /** The `GET /slow` handler and its stall monitor. */
-export interface ServedSlowMoments {
+export interface ServedSlowLog {
   readonly http: HttpHandler
   close(): void
 }
 
 /** Serves recent slow commands and event loop stalls at `GET /slow`. Monitors the event loop until `close`. */
-export function openSlowMoments({ clock, liveConfig, slowCommands }: ComposedNode): ServedSlowMoments {
+export function openSlowLog({ clock, liveConfig, slowCommands }: ComposedNode): ServedSlowLog {
   const stalls = new LoopStalls(clock, liveConfig)
   return {
     http({ method, path }) {
       if (path !== '/slow') return undefined
-      if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'method not allowed: use GET\n')
+      if (method !== 'GET' && method !== 'HEAD') return textResponse(405, 'method not allowed: use GET\n')
       const report: SlowReport = {
         command_threshold_ms: slowCommands.thresholdMs,
         commands: slowCommands.list().map((command) => commandReport(slowCommands, command)),
@@ -51,7 +51,7 @@ export function openSlowMoments({ clock, liveConfig, slowCommands }: ComposedNod
           .list()
           .map(({ unixMs, durationMs }) => ({ unix_ms: unixMs, duration_ms: Math.round(durationMs) })),
       }
-      return jsonAnswer(200, report)
+      return jsonResponse(200, report)
     },
     close: () => stalls.close(),
   }

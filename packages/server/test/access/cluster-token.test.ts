@@ -5,17 +5,17 @@ import { describe, expect, it } from 'vitest'
 import { ClusterToken, readToken, replaceToken } from '../../src/access/cluster-token.ts'
 import { hasSessionCookie, isSessionOf, sessionCookie } from '../../src/access/session-cookie.ts'
 
-class AwayError extends StrataError {
+class PdDownError extends StrataError {
   readonly code = 'TEST_AWAY'
 }
 
 function cluster() {
   const stored = createMemoryClusterRecords()
   const clock = simulatedClock()
-  let isAway = false
+  let isDown = false
   const records: ClusterRecords = {
     read: async (prefix) => {
-      if (isAway) throw new AwayError('PD is unreachable')
+      if (isDown) throw new PdDownError('PD is unreachable')
       return stored.read(prefix)
     },
     replace: stored.replace.bind(stored),
@@ -24,8 +24,8 @@ function cluster() {
   const node = (own = '') => new ClusterToken({ records, clock, random: seededRandom(seed++) }, own)
   return {
     ...{ clock, records, node },
-    setAway: (value: boolean) => {
-      isAway = value
+    setDown: (value: boolean) => {
+      isDown = value
     },
   }
 }
@@ -69,21 +69,21 @@ describe('the cluster token', () => {
   })
 
   it('stays cached while PD is unreachable', async () => {
-    const { node, clock, setAway } = cluster()
+    const { node, clock, setDown } = cluster()
     const one = node()
     const token = await one.current()
-    setAway(true)
+    setDown(true)
     await clock.advance(60_000)
     expect(await one.find(is(token))).toBe(token)
-    await expect(node().find(is(token))).rejects.toThrow(AwayError)
+    await expect(node().find(is(token))).rejects.toThrow(PdDownError)
   })
 
   it('coexists with a configured token, which works without PD', async () => {
-    const { node, setAway } = cluster()
+    const { node, setDown } = cluster()
     const one = node('0123456789abcdef')
     const token = await one.current()
     expect(await one.find(is(token))).toBe(token)
-    setAway(true)
+    setDown(true)
     expect(await node('0123456789abcdef').find(is('0123456789abcdef'))).toBe('0123456789abcdef')
   })
 })

@@ -43,6 +43,6 @@ it('no HTTP parameter can read a file, as one could in TiKV (tikv#11161)', async
       }
     }
   }
-  const refused = await textAt(served.endpoints.status!, '/config', 'POST')
-  expect(refused).toContain('log.file.filename cannot be changed online')
+  const rejected = await textAt(served.endpoints.status!, '/config', 'POST')
+  expect(rejected).toContain('log.file.filename cannot be changed online')
 })

@@ -5,14 +5,11 @@ import { openNodeSecurity } from '../../src/node-security.ts'
 it.each([
   ['auto', ['server.addr']],
   ['open', ['server.addr', 'server.status-addr']],
-] as const)(
-  'warns at startup about non-loopback ports without TLS; dashboard.access = %s',
-  async (access, keys) => {
-    const said: { readonly text: string; readonly key?: unknown }[] = []
-    const logger = { ...silentLogger(), warn: (text: string, fields?: object) => said.push({ text, ...fields }) }
-    const config = { 'server.addr': '0.0.0.0:20160', 'server.status-addr': '0.0.0.0:20180', 'dashboard.access': access }
-    expect(await openNodeSecurity(completeConfig(config), logger)).toBeUndefined()
-    expect(said.map(({ key }) => key)).toEqual(keys)
-    for (const { text } of said) expect(text).toMatch(/this address allows unauthenticated .*security\.\*/)
-  },
-)
+] as const)('warns at startup about non-loopback ports without TLS; dashboard.access = %s', async (access, keys) => {
+  const logged: { readonly text: string; readonly key?: unknown }[] = []
+  const logger = { ...silentLogger(), warn: (text: string, fields?: object) => logged.push({ text, ...fields }) }
+  const config = { 'server.addr': '0.0.0.0:20160', 'server.status-addr': '0.0.0.0:20180', 'dashboard.access': access }
+  expect(await openNodeSecurity(completeConfig(config), logger)).toBeUndefined()
+  expect(logged.map(({ key }) => key)).toEqual(keys)
+  for (const { text } of logged) expect(text).toMatch(/this address allows unauthenticated .*security\.\*/)
+})

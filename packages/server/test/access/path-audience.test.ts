@@ -15,12 +15,12 @@ it('every served path has an access rule', () => {
 })
 
 it('the guide documents the access rule of each kind of path', () => {
-  const words = { anyone: 'everybody', scrapers: 'everybody', operators: 'operators', programs: 'programs' }
-  const rows = tableRows(page('guides/access.md'), '## What needs the token')
+  const words = { anyone: 'anyone', scrapers: 'anyone', operators: 'operators', 'pd-clients': 'clients' }
+  const rows = tableRows(page('guides/access.md'), '## Access rules')
   expect(rows.length).toBeGreaterThan(5)
   for (const [path, reading, changing] of rows) {
-    const told = ['GET', 'POST'].map((method) => words[audienceOf(method, path!)!])
-    expect([path, ...told]).toEqual([path, reading, changing])
+    const reported = ['GET', 'POST'].map((method) => words[audienceOf(method, path!)!])
+    expect([path, ...reported]).toEqual([path, reading, changing])
   }
 })
 

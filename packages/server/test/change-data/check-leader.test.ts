@@ -3,7 +3,7 @@ import { tikvMethods } from '@stratakv/proto'
 import { CheckLeaderResponse } from '@stratakv/proto/kvrpcpb'
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
-import { LeaderNews } from '../../src/edge/leader-news.ts'
+import { CheckLeaderClient } from '../../src/service/check-leader-client.ts'
 
 /** Confirms the leadership of store 1 for regions with these stores. Store 2 agrees and store 3 never responds. */
 async function confirmedAfter(elapsedMs: number, storesOfRegions: readonly number[][]) {
@@ -21,12 +21,14 @@ async function confirmedAfter(elapsedMs: number, storesOfRegions: readonly numbe
     const peers = storeIds.map((storeId) => ({ id: storeId, storeId, role: 'voter' as const }))
     const epoch = { confVer: 1, version: 1 }
     const region: Region = { id: index + 1, startKey: emptyBytes, endKey: emptyBytes, epoch, peers }
-    return { region, term: 5, appliedIndex: 5, isSure: false }
+    return { region, term: 5, appliedIndex: 5, isLeadershipCertain: false }
   })
   let confirmed: number[] | undefined
-  void new LeaderNews({ storeId: 1, placementDriver, rpc, advanceIntervalMs: 2000 }).confirm(views).then((ids) => {
-    confirmed = [...ids]
-  })
+  void new CheckLeaderClient({ storeId: 1, placementDriver, rpc, advanceIntervalMs: 2000 })
+    .confirm(views)
+    .then((ids) => {
+      confirmed = [...ids]
+    })
   await clock.advance(elapsedMs)
   return confirmed
 }

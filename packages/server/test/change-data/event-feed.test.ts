@@ -24,9 +24,9 @@ import { encodeKey } from '@stratakv/mvcc'
 import * as cdcpb from '@stratakv/proto/cdcpb'
 import { settled, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { EventFeed } from '../../src/edge/change-data/event-feed.ts'
-import { errorMessage } from '../../src/edge/change-data/event-message.ts'
-import { requestedFeatures } from '../../src/edge/change-data/stream-features.ts'
+import { EventFeed } from '../../src/service/change-data/event-feed.ts'
+import { errorMessage } from '../../src/service/change-data/event-message.ts'
+import { requestedFeatures } from '../../src/service/change-data/stream-features.ts'
 import { bytes } from '../support/test-node.ts'
 
 const clusterId = 77n
@@ -76,7 +76,7 @@ class ScriptedStream implements RpcStream<cdcpb.ChangeDataRequest, cdcpb.ChangeD
     this.#abort.abort()
   }
   /** The events of all messages since the last call. */
-  heard(): (cdcpb.Event_Event | undefined)[] {
+  received(): (cdcpb.Event_Event | undefined)[] {
     return this.sent.splice(0).flatMap(({ events }) => events.map(({ event }) => event))
   }
 }
@@ -134,10 +134,10 @@ describe('a CDC stream', () => {
     await stream.say({ regionId: 1, requestId: 3 })
     await stream.say({ regionId: 2, requestId: 4 })
     for (const subscription of subscriptions) {
-      subscription.scanBegins(10)
-      subscription.scanEnds()
+      subscription.onScanStart(10)
+      subscription.onScanEnd()
     }
-    subscriptions[1]!.wrote(11, [row('a')])
+    subscriptions[1]!.onWrite(11, [row('a')])
     for (const subscription of subscriptions) subscription.resolve(20n)
     await settled()
     const [changes, resolved] = stream.sent
@@ -157,11 +157,11 @@ describe('a CDC stream', () => {
     const { stream, clock, subscriptions } = opened()
     await stream.say({})
     const [subscription] = subscriptions
-    subscription!.scanEnds()
+    subscription!.onScanEnd()
     await settled()
     stream.sent.length = 0
     for (const index of [1, 2]) {
-      subscription!.wrote(index, [row('a')])
+      subscription!.onWrite(index, [row('a')])
       await settled()
     }
     expect(stream.sent).toEqual([])
@@ -169,12 +169,12 @@ describe('a CDC stream', () => {
     await settled()
     expect(stream.sent.map(({ events }) => events.length)).toEqual([2, 0])
 
-    subscription!.wrote(3, [row('a')])
+    subscription!.onWrite(3, [row('a')])
     await clock.advance(5)
-    expect(stream.heard().slice(2)).toHaveLength(1)
-    subscription!.wrote(4, [row('a', 'v'.repeat(1 << 16))])
+    expect(stream.received().slice(2)).toHaveLength(1)
+    subscription!.onWrite(4, [row('a', 'v'.repeat(1 << 16))])
     await settled()
-    expect(stream.heard()).toHaveLength(1)
+    expect(stream.received()).toHaveLength(1)
     clock.assertIdle()
   })
 
@@ -182,7 +182,7 @@ describe('a CDC stream', () => {
     const toldTo = async (ticdcVersion: string, isMultiplexed: boolean) => {
       const { stream, subscriptions } = opened({ isMultiplexed })
       for (const requestId of [1, 2]) await stream.say({ requestId, header: { clusterId, ticdcVersion } })
-      for (const subscription of subscriptions) subscription.scanEnds()
+      for (const subscription of subscriptions) subscription.onScanEnd()
       await settled()
       stream.sent.length = 0
       for (const subscription of subscriptions) subscription.resolve(20n)
@@ -211,7 +211,7 @@ describe('a CDC stream', () => {
     await old.stream.say({ kvApi: cdcpb.ChangeDataRequest_KvAPI.TxnKV })
     await old.stream.say({})
     await old.stream.say({})
-    expect(old.stream.heard()).toMatchObject([
+    expect(old.stream.received()).toMatchObject([
       { case: 'error', value: { clusterIdMismatch: { current: clusterId, request: 1n } } },
       { case: 'error', value: { compatibility: { requiredVersion: '6.2.0' } } },
       { case: 'error', value: { compatibility: { requiredVersion: '6.2.0' } } },
@@ -223,14 +223,14 @@ describe('a CDC stream', () => {
     for (const kvApi of [0, 1, 2, 9] as cdcpb.ChangeDataRequest_KvAPI[])
       await current.stream.say({ kvApi, requestId: kvApi })
     expect(current.requests.map(({ mode }) => mode)).toEqual(['tidb', 'raw', 'txn'])
-    expect(current.stream.heard()).toMatchObject([{ value: { compatibility: {} } }])
+    expect(current.stream.received()).toMatchObject([{ value: { compatibility: {} } }])
   })
 
   it('fails when the store migrates to API V2, and then rejects API V1 ranges without TiDB keys', async () => {
     const { stream, subscriptions, migrate } = opened()
     await stream.say({})
     migrate()
-    subscriptions[0]!.scanEnds()
+    subscriptions[0]!.onScanEnd()
     subscriptions[0]!.resolve(20n)
     await settled()
     expect(stream).toMatchObject({ sent: [], ended: { status: rpcStatus.failedPrecondition } })
@@ -240,7 +240,7 @@ describe('a CDC stream', () => {
       await after.stream.say({ requestId, startKey: encodeKey(bytes(start!)), endKey: encodeKey(bytes(end!)) })
     }
     expect(after.requests.map(({ requestId }) => requestId)).toEqual([3, 4])
-    expect(after.stream.heard()).toMatchObject(
+    expect(after.stream.received()).toMatchObject(
       Array(3).fill({ value: { compatibility: { requiredVersion: '6.2.0' } } }),
     )
   })
@@ -269,24 +269,24 @@ describe('a CDC stream', () => {
     const { stream, subscriptions } = opened()
     for (const regionId of [1, 2]) await stream.say({ regionId, requestId: 5 })
     await stream.say({ regionId: 3, requestId: 6 })
-    subscriptions[0]!.scanEnds()
+    subscriptions[0]!.onScanEnd()
     await stream.say({ regionId: 2, requestId: 5, request: { case: 'deregister', value: {} } })
-    expect(stream.heard()).toMatchObject([
+    expect(stream.received()).toMatchObject([
       { case: 'entries' },
       { case: 'error', value: { regionNotFound: { regionId: 2 } } },
     ])
     await stream.say({ regionId: 0, requestId: 5, request: { case: 'deregister', value: {} } })
-    expect(stream.heard()).toMatchObject([{ case: 'error', value: { regionNotFound: { regionId: 1 } } }])
+    expect(stream.received()).toMatchObject([{ case: 'error', value: { regionNotFound: { regionId: 1 } } }])
     await stream.say({ regionId: 1, requestId: 5 })
-    expect(stream.heard()).toEqual([])
+    expect(stream.received()).toEqual([])
     expect(subscriptions.map(({ isEnded }) => isEnded)).toEqual([true, true, false, false])
   })
 
   it('splits large writes into several messages', async () => {
     const { stream, subscriptions } = opened({ memoryBytes: 1 << 24 })
     await stream.say({})
-    subscriptions[0]!.scanEnds()
-    subscriptions[0]!.wrote(
+    subscriptions[0]!.onScanEnd()
+    subscriptions[0]!.onWrite(
       1,
       Array.from({ length: 10 }, (_, at) => row(`${at}`, 'v'.repeat(100_000))),
     )
@@ -300,9 +300,9 @@ describe('a CDC stream', () => {
     const { stream, subscriptions, clock, memory, problems } = opened({ memoryBytes: 100_000 })
     await stream.say({})
     stream.isReading = false
-    subscriptions[0]!.scanEnds()
+    subscriptions[0]!.onScanEnd()
     await settled()
-    for (let index = 1; index < 100; index++) subscriptions[0]!.wrote(index, [row('a', 'v'.repeat(1000))])
+    for (let index = 1; index < 100; index++) subscriptions[0]!.onWrite(index, [row('a', 'v'.repeat(1000))])
     expect(subscriptions[0]!.isEnded).toBe(true)
     expect(memory.usedBytes).toBe(0)
     for (let requestId = 1; requestId <= 5000; requestId++) {
@@ -318,15 +318,15 @@ describe('a CDC stream', () => {
     const { stream, subscriptions, clock, problems } = opened()
     await stream.say({})
     stream.isReading = false
-    subscriptions[0]!.scanEnds()
+    subscriptions[0]!.onScanEnd()
     await settled()
-    subscriptions[0]!.wrote(1, [row('a')])
+    subscriptions[0]!.onWrite(1, [row('a')])
     subscriptions[0]!.end(new CongestedError(1))
     await settled()
-    expect(stream.heard()).toHaveLength(1)
+    expect(stream.received()).toHaveLength(1)
     stream.isReading = true
     stream.drain()
-    expect(stream.heard()).toMatchObject([{ case: 'entries' }, { case: 'error', value: { congested: {} } }])
+    expect(stream.received()).toMatchObject([{ case: 'entries' }, { case: 'error', value: { congested: {} } }])
     expect(problems).toEqual(['CongestedError'])
     await clock.advance(10 * 60 * 1000)
     expect(stream.ended).toBe('no')
@@ -335,7 +335,7 @@ describe('a CDC stream', () => {
   it('ends its subscriptions when the client disconnects', async () => {
     const { stream, subscriptions, memory } = opened()
     await stream.say({})
-    subscriptions[0]!.wrote(1, [row('a')])
+    subscriptions[0]!.onWrite(1, [row('a')])
     stream.cancel()
     expect(subscriptions[0]!.isEnded).toBe(true)
     expect(memory.usedBytes).toBe(0)

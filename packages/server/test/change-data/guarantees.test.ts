@@ -1,6 +1,6 @@
 import { keyspaceKey } from '@stratakv/api-v2'
 import { SafeTimestamps } from '@stratakv/change-feed'
-import { CallRefusedError, type ChangeBatch, ChangesGoneError, type ChangesOptions } from '@stratakv/client'
+import { CallRejectedError, type ChangeBatch, ChangesExpiredError, type ChangesOptions } from '@stratakv/client'
 import { DataIsNotReadyError, noTelemetry, sleep, type Timestamp } from '@stratakv/core'
 import { createMemoryDisk, createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { appendTs, encodeKey } from '@stratakv/mvcc'
@@ -8,6 +8,7 @@ import { openPlacementDriver } from '@stratakv/pd-scheduler'
 import { dataKey } from '@stratakv/raftstore'
 import { type Config, completeConfig, composeNode } from '@stratakv/server'
 import {
+  type CommitRequest,
   cleanupCommand,
   commitCommand,
   type PrewriteRequest,
@@ -20,6 +21,10 @@ import { bytes } from '../support/test-node.ts'
 
 const minuteMs = 60_000
 const lockTtlMs = 3000
+
+function commitOf({ context, keys, startTs }: Omit<CommitRequest, 'commitTs'>, commitTs: Timestamp) {
+  return commitCommand({ context, keys, startTs, commitTs })
+}
 
 /** A real node on a simulated clock, for the guarantees of docs/guides/changes.md. */
 async function openNode(config: Partial<Config> = {}) {
@@ -93,7 +98,7 @@ describe('an abandoned lock', () => {
     const { clock, node, now, prewrite, staleRead } = await openNode()
     const [a, b, c] = [bytes('a'), bytes('b'), bytes('c')]
     const committed = await prewrite([a, b])
-    await node.storage.execute(commitCommand({ ...committed, keys: [a], commitTs: await now() }))
+    await node.storage.execute(commitOf({ ...committed, keys: [a] }, await now()))
     await prewrite([c])
     for (let count = 0; count < 20; count++) await prewrite([bytes(`more/${count}`)])
     await node.splitRegion(committed.context.kv, [encodeKey(b)])
@@ -110,9 +115,16 @@ describe('an abandoned lock', () => {
     const txn = await prewrite([key, bytes('b')], {
       mutations: [key, bytes('b')].map((key) => ({ kind: 'put', key, value })),
     })
-    await node.storage.execute(txnHeartbeatCommand({ ...txn, adviseLockTtlMs: minuteMs }))
+    await node.storage.execute(
+      txnHeartbeatCommand({
+        context: txn.context,
+        primary: txn.primary,
+        startTs: txn.startTs,
+        adviseLockTtlMs: minuteMs,
+      }),
+    )
     await clock.advance(50_000)
-    await node.storage.execute(commitCommand({ ...txn, commitTs: await now() }))
+    await node.storage.execute(commitOf(txn, await now()))
     await clock.advance(100)
     expect(feed.batches.flatMap(({ changes }) => changes.map((change) => change.value))).toEqual([value, value])
   })
@@ -128,7 +140,7 @@ it('a follower must apply a one-phase commit before it serves a safe timestamp a
   const [after] = timestamps.states()
   const follower = new SafeTimestamps()
   for (const { region, appliedIndex, resolvedTs } of [before!, after!]) {
-    follower.heard(region, { appliedIndex, safeTs: resolvedTs })
+    follower.update(region, { appliedIndex, safeTs: resolvedTs })
   }
   expect(after!.resolvedTs).toBeGreaterThan(before!.resolvedTs)
   expect(follower.at(before!.region.id, before!.appliedIndex)).toBe(before!.resolvedTs)
@@ -156,7 +168,7 @@ describe('a feed', () => {
     const commitTs = await now()
     await follow({ prefix: 'a' })
     const feed = await follow({ prefix: 'b', from: txn.startTs })
-    await node.storage.execute(commitCommand({ ...txn, commitTs }))
+    await node.storage.execute(commitOf(txn, commitTs))
     await clock.advance(100)
     expect(feed.keys).toEqual(['b'])
   })
@@ -190,8 +202,10 @@ describe('a feed', () => {
     const txn = await prewrite([bytes('a')], { asyncCommitSecondaries: [] })
     await now()
     const commitTs = await now()
-    await node.storage.execute(cleanupCommand({ ...txn, key: txn.primary, startTs: commitTs, currentTs: 0n }))
-    await node.storage.execute(commitCommand({ ...txn, commitTs }))
+    await node.storage.execute(
+      cleanupCommand({ context: txn.context, key: txn.primary, startTs: commitTs, currentTs: 0n }),
+    )
+    await node.storage.execute(commitOf(txn, commitTs))
     await put('a')
     await clock.advance(100)
     expect(feed.keys).toEqual(['a', 'a'])
@@ -213,7 +227,7 @@ describe('a feed', () => {
     const from = await now()
     const key = dataKey(appendTs(encodeKey(bytes('a')), await now()))
     await engine.write([{ type: 'put', cf: 'write', key, value: bytes('?') }], { sync: true })
-    expect((await follow({ from })).error).toBeInstanceOf(CallRefusedError)
+    expect((await follow({ from })).error).toBeInstanceOf(CallRejectedError)
     expect((await follow({ from, prefix: 'b' })).error).toBeUndefined()
   })
 
@@ -246,13 +260,13 @@ describe('the retention of changes', () => {
     await clock.advance(7 * minuteMs)
     expect(running).toMatchObject({ keys: ['a', 'a'], error: undefined })
     expect(await follow({ from })).toMatchObject(
-      isEnabled ? { keys: [], error: expect.any(ChangesGoneError) } : { keys: ['a', 'a'], error: undefined },
+      isEnabled ? { keys: [], error: expect.any(ChangesExpiredError) } : { keys: ['a', 'a'], error: undefined },
     )
   })
 
-  it('lasts for keepFor after the consumer stops, and then ends', async () => {
+  it('lasts for retention after the consumer stops, and then ends', async () => {
     const { clock, put, follow } = await openNode(gc)
-    const first = await follow({ keepFor: { name: 'mailer', seconds: 18 * 60 } })
+    const first = await follow({ retention: { name: 'mailer', ttlSeconds: 18 * 60 } })
     await clock.advance(6 * minuteMs - 1000)
     first.stop.abort()
     const from = first.batches.at(-1)!.checkpoint
@@ -262,13 +276,15 @@ describe('the retention of changes', () => {
     expect(second).toMatchObject({ keys: ['a', 'a'], error: undefined })
     second.stop.abort()
     await clock.advance(6 * minuteMs)
-    expect((await follow({ from })).error).toBeInstanceOf(ChangesGoneError)
+    expect((await follow({ from })).error).toBeInstanceOf(ChangesExpiredError)
   })
 
   it('fails the feed when PD ignores its service safe point', async () => {
     const { pd, now, follow } = await openNode()
     const from = await now()
     await pd.updateServiceSafePoint('gc_worker', await now(), Number.POSITIVE_INFINITY)
-    expect((await follow({ from, keepFor: { name: 'mailer', seconds: 60 } })).error).toBeInstanceOf(ChangesGoneError)
+    expect((await follow({ from, retention: { name: 'mailer', ttlSeconds: 60 } })).error).toBeInstanceOf(
+      ChangesExpiredError,
+    )
   })
 })

@@ -18,7 +18,7 @@ export function connectClient(
   const client = createClient(
     { ...deps, rpc: link.rpc, placementDriver, telemetry: noTelemetry() },
     // The retry budget is small enough to run out occasionally, so that those errors are tested too.
-    { txn: { budgetMs: 20_000 }, regionCache: { maxRegionCount: 8 } },
+    { txn: { maxBackoffMs: 20_000 }, regionCache: { maxRegions: 8 } },
   )
   return { client, link }
 }

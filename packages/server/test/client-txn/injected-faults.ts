@@ -1,12 +1,12 @@
-import { below, type Clock, fraction, type Random, type Region, type Rpc } from '@stratakv/core'
+import { type Clock, type Random, type Region, type Rpc, randomBelow, randomFraction } from '@stratakv/core'
 import { regionToMessage } from '@stratakv/proto'
 import * as errorpb from '@stratakv/proto/errorpb'
-import { type FaultyRpc, faultyRpc, type RpcCallSeen, type RpcFault } from '@stratakv/testkit'
+import { type FaultyRpc, faultyRpc, type RpcCallInfo, type RpcFault } from '@stratakv/testkit'
 
-export interface FaultDice {
+export interface LinkFaultOptions {
   readonly random: Random
   /** Probability that a call fails, from 0 to 1. */
-  readonly chance: number
+  readonly probability: number
   /** The cluster's current regions. */
   readonly regions: () => readonly Region[]
 }
@@ -14,19 +14,20 @@ export interface FaultDice {
 /** Carries the calls of one client to the store. Calls fail at random until `heal`, or until the client crashes. */
 export class UnreliableLink {
   readonly rpc: FaultyRpc
-  readonly #dice: FaultDice
+  readonly #faultOptions: LinkFaultOptions
   #isDead = false
   #isHealed = false
   /** Number of calls until the client crashes; `undefined` if it never does. */
   #callsToLive: number | undefined
   #onDeath: () => void = () => {}
 
-  constructor(inner: Rpc, deps: { readonly clock: Clock }, dice: FaultDice) {
-    this.#dice = dice
+  constructor(inner: Rpc, deps: { readonly clock: Clock }, faultOptions: LinkFaultOptions) {
+    this.#faultOptions = faultOptions
     this.rpc = faultyRpc(inner, deps, {
       fault: (call) => this.#fault(call),
       // Only for transports that send commands in streams: the stream breaks after this many messages.
-      breakStreamAfter: () => (this.#isHealed || dice.chance === 0 ? undefined : below(dice.random, 40)),
+      breakStreamAfter: () =>
+        this.#isHealed || faultOptions.probability === 0 ? undefined : randomBelow(faultOptions.random, 40),
     })
   }
 
@@ -40,44 +41,44 @@ export class UnreliableLink {
     this.#isHealed = true
   }
 
-  #fault(call: RpcCallSeen): RpcFault | undefined {
+  #fault(call: RpcCallInfo): RpcFault | undefined {
     if (this.#callsToLive !== undefined && this.#callsToLive-- <= 0 && !this.#isDead) {
       this.#isDead = true
       this.#onDeath()
     }
     if (this.#isDead) return { type: 'lose-request' }
     if (this.#isHealed) return undefined
-    const { random, chance, regions } = this.#dice
-    if (fraction(random) >= chance) {
+    const { random, probability, regions } = this.#faultOptions
+    if (randomFraction(random) >= probability) {
       // Successful calls have random delays too, so that they can overtake each other.
-      return { type: 'delay', requestMs: below(random, 5), answerMs: below(random, 5) }
+      return { type: 'delay', requestMs: randomBelow(random, 5), responseMs: randomBelow(random, 5) }
     }
-    switch (below(random, 9)) {
+    switch (randomBelow(random, 9)) {
       case 0:
         return { type: 'lose-request' }
       case 1:
       case 2:
-        return { type: 'lose-answer' }
+        return { type: 'lose-response' }
       case 3:
-        return { type: 'arrive-late', delayMs: below(random, 4000) }
+        return { type: 'arrive-late', delayMs: randomBelow(random, 4000) }
       case 4:
-        return { type: 'delay', requestMs: below(random, 3000), answerMs: below(random, 3000) }
+        return { type: 'delay', requestMs: randomBelow(random, 3000), responseMs: randomBelow(random, 3000) }
       default:
-        return { type: 'answer', response: { regionError: regionErrorFor(call, random, regions()) } }
+        return { type: 'respond', response: { regionError: regionErrorFor(call, random, regions()) } }
     }
   }
 }
 
-function regionErrorFor(call: RpcCallSeen, random: Random, regions: readonly Region[]): errorpb.Error {
+function regionErrorFor(call: RpcCallInfo, random: Random, regions: readonly Region[]): errorpb.Error {
   const { context } = call.request as { context?: { regionId: number } }
   const regionId = context?.regionId ?? 0
   const region = regions.find(({ id }) => id === regionId)
   const create = errorpb.Error.create
-  switch (below(random, 6)) {
+  switch (randomBelow(random, 6)) {
     case 0: {
       const leader = region === undefined ? undefined : { id: region.peers[0]!.id, storeId: region.peers[0]!.storeId }
       const notLeader = errorpb.NotLeader.create({ regionId })
-      if (leader !== undefined && below(random, 2) === 0) {
+      if (leader !== undefined && randomBelow(random, 2) === 0) {
         notLeader.leader = { ...leader, role: 0, isWitness: false }
       }
       return create({ notLeader })

@@ -14,7 +14,7 @@ describe('transactions of a keyspace in API V2, over four regions', () => {
     { describe, it, expect },
     {
       async create() {
-        const cluster = await openTestCluster(deps, { takesOffers: true, apiVersion: v2() })
+        const cluster = await openTestCluster(deps, { allowsAsyncCommit: true, apiVersion: v2() })
         for (const key of ['b', 'd', 'key 300']) {
           await cluster.kv.splitAt(encodeBytes(keyspaceKey('txn', keyspace.id, new TextEncoder().encode(key))))
         }

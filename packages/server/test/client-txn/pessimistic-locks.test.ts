@@ -24,7 +24,7 @@ describe('the locks of a pessimistic transaction', () => {
 
   beforeEach(async () => {
     clock = simulatedClock()
-    cluster = await openTestCluster({ clock, random: seededRandom(1) }, { takesOffers: true })
+    cluster = await openTestCluster({ clock, random: seededRandom(1) }, { allowsAsyncCommit: true })
     await cluster.kv.splitAt(encodeBytes(new TextEncoder().encode('m')))
   })
 
@@ -90,13 +90,15 @@ describe('the locks of a pessimistic transaction', () => {
     await settle(txn.lock(['a', 'x']))
     await clock.advance(300_000)
     const other = await settle(connect().begin({ mode }))
-    const askedAt = clock.now()
-    expect(await settle(other.lock(['x'], { lockWaitMs: 5000 }).catch((error) => error))).toBeInstanceOf(KeyLockedError)
-    expect(clock.now() - askedAt).toBeGreaterThanOrEqual(5000)
-    expect(clock.now() - askedAt).toBeLessThan(6000)
+    const requestedAt = clock.now()
+    expect(await settle(other.lock(['x'], { lockWaitTimeoutMs: 5000 }).catch((error) => error))).toBeInstanceOf(
+      KeyLockedError,
+    )
+    expect(clock.now() - requestedAt).toBeGreaterThanOrEqual(5000)
+    expect(clock.now() - requestedAt).toBeLessThan(6000)
     isCutOff = true
     await settle(other.lock(['a', 'x']))
-    expect(clock.now() - askedAt).toBeLessThan(30_000)
+    expect(clock.now() - requestedAt).toBeLessThan(30_000)
     await settle(other.rollback())
     await settle(txn.rollback())
   })
@@ -131,15 +133,15 @@ describe('the locks of a pessimistic transaction', () => {
   it('are acquired once when the response is lost, and none is left by a failed call', async () => {
     let lost = 0
     const client = connect((path) =>
-      path === tikvMethods.kvPessimisticLock.path && lost++ < 2 ? { type: 'lose-answer' } : undefined,
+      path === tikvMethods.kvPessimisticLock.path && lost++ < 2 ? { type: 'lose-response' } : undefined,
     )
     const holder = await settle(connect().begin({ mode }))
     await settle(holder.lock(['x']))
     const txn = await settle(client.begin({ mode }))
-    const failed = await settle(txn.lock(['a', 'b', 'x'], { lockWaitMs: 0 }).catch((error) => error))
+    const failed = await settle(txn.lock(['a', 'b', 'x'], { lockWaitTimeoutMs: 0 }).catch((error) => error))
     expect(failed).toBeInstanceOf(KeyLockedError)
     expect(lost).toBeGreaterThan(2)
-    await settle(holder.lock(['a', 'b'], { lockWaitMs: 1000 }))
+    await settle(holder.lock(['a', 'b'], { lockWaitTimeoutMs: 1000 }))
     await settle(holder.rollback())
     txn.put('x', 'v')
     await settle(txn.commit())

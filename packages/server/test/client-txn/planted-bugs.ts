@@ -15,8 +15,8 @@ function mutated(rpc: Rpc, { request = same, response = sameResponse }: Mutation
     },
     unary<Req, Res>(address: string, method: MethodDefinition<Req, Res>, given: Req, options?: RpcCallOptions) {
       const sent = request(method.path, given) as Req
-      const answer: MaybePromise<Res> = rpc.unary(address, method, sent, options)
-      return chain(answer, (message) => response(method.path, sent, message) as Res)
+      const received: MaybePromise<Res> = rpc.unary(address, method, sent, options)
+      return chain(received, (message) => response(method.path, sent, message) as Res)
     },
     stream: (address, method, options) => rpc.stream(address, method, options),
     close: () => rpc.close(),

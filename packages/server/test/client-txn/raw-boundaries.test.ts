@@ -22,7 +22,7 @@ const settle = <T>(promise: Promise<T>) => clock.settle(promise, settleMs)
  */
 beforeEach(async () => {
   clock = simulatedClock()
-  cluster = await openTestCluster({ clock, random: seededRandom(1) }, { takesOffers: true })
+  cluster = await openTestCluster({ clock, random: seededRandom(1) }, { allowsAsyncCommit: true })
   for (const boundary of ['b', 'raw:city', 'raw:city:1', 'y', 'y1']) await cluster.kv.splitAt(bytes(boundary))
   const { placementDriver } = cluster
   const deps = { rpc: cluster.connect(), placementDriver, clock, random: seededRandom(2), telemetry: noTelemetry() }

@@ -6,7 +6,7 @@ import {
   type Transaction,
   UndeterminedCommitError,
 } from '@stratakv/client'
-import { below, type Clock, fraction, type Rpc, systemClock, type Timestamp } from '@stratakv/core'
+import { type Clock, type Rpc, randomBelow, randomFraction, systemClock, type Timestamp } from '@stratakv/core'
 import { type History, type HistoryTxn, type SeededRandom, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { encodeBytes } from '@stratakv/wasm'
 import { connectClient, type TestClient } from './connect-client.ts'
@@ -19,13 +19,13 @@ export interface SimulationOptions {
   /** Longest pause between two transactions of a client. Short pauses lead to more conflicts. */
   readonly maxThinkMs: number
   /** Probability that a call fails. */
-  readonly faultChance: number
+  readonly faultProbability: number
   /** Probability that a client crashes during a transaction. */
-  readonly crashChance: number
+  readonly crashProbability: number
   /** Fraction of transactions that are pessimistic. */
-  readonly pessimisticChance: number
+  readonly pessimisticProbability: number
   /** Whether the store serves async commit and one-phase commit. */
-  readonly takesOffers: boolean
+  readonly allowsAsyncCommit: boolean
   /** Plants a bug from planted-bugs.ts between the clients and the store. */
   readonly plant?: (rpc: Rpc) => Rpc
 }
@@ -56,17 +56,20 @@ const listKey = (index: number) => `list/${index}`
 const maxRunMs = 3_600_000
 
 /** Derives the options of a run from its seed. Some runs have no faults at all, others have many. */
-export function drawOptions(seed: number, { takesOffers }: { readonly takesOffers: boolean }): SimulationOptions {
+export function drawOptions(
+  seed: number,
+  { allowsAsyncCommit }: { readonly allowsAsyncCommit: boolean },
+): SimulationOptions {
   const random = seededRandom(seed).fork('options')
-  const clientCount = 2 + below(random, 4)
+  const clientCount = 2 + randomBelow(random, 4)
   return {
     clientCount,
     txnsPerClient: Math.ceil(48 / clientCount),
-    maxThinkMs: [5, 50, 500][below(random, 3)]!,
-    faultChance: [0, 0.02, 0.08, 0.2][below(random, 4)]!,
-    crashChance: [0, 0.1, 0.3][below(random, 3)]!,
-    pessimisticChance: [0, 0.5, 1][below(random, 3)]!,
-    takesOffers,
+    maxThinkMs: [5, 50, 500][randomBelow(random, 3)]!,
+    faultProbability: [0, 0.02, 0.08, 0.2][randomBelow(random, 4)]!,
+    crashProbability: [0, 0.1, 0.3][randomBelow(random, 3)]!,
+    pessimisticProbability: [0, 0.5, 1][randomBelow(random, 3)]!,
+    allowsAsyncCommit,
   }
 }
 
@@ -129,7 +132,7 @@ class Simulation {
     this.#isOver = true
     await splitting
     for (const link of this.#links) link.heal()
-    return this.#judge(first)
+    return this.#check(first)
   }
 
   async close(): Promise<void> {
@@ -137,7 +140,7 @@ class Simulation {
     await this.#cluster.close()
   }
 
-  async #judge({ client }: TestClient): Promise<SimulationResult> {
+  async #check({ client }: TestClient): Promise<SimulationResult> {
     const snapshot = await client.snapshot()
     const finalLists = new Map<string, readonly number[]>()
     for await (const { key, value } of snapshot.scan({ prefix: 'list/' })) finalLists.set(textOf(key), idsOf(value))
@@ -180,7 +183,7 @@ class Simulation {
       { clock },
       {
         random: random.fork('faults'),
-        chance: isReliable ? 0 : this.#options.faultChance,
+        probability: isReliable ? 0 : this.#options.faultProbability,
         regions: () => this.#cluster.kv.regions,
       },
     )
@@ -195,10 +198,10 @@ class Simulation {
     const random = this.#random.fork(name)
     let client = this.#connect(random, { isReliable: false })
     for (let done = 0; done < this.#options.txnsPerClient; done++) {
-      await this.#pause(below(random, this.#options.maxThinkMs + 1))
-      const dies = fraction(random) < this.#options.crashChance
+      await this.#pause(randomBelow(random, this.#options.maxThinkMs + 1))
+      const dies = randomFraction(random) < this.#options.crashProbability
       const death = new AbortController()
-      if (dies) client.link.dieAfter(below(random, 12), () => death.abort())
+      if (dies) client.link.dieAfter(randomBelow(random, 12), () => death.abort())
       await this.#transact(client, random, death.signal)
       if (!dies) continue
       // The client may have made fewer calls than its crash needed, so it is disconnected now.
@@ -210,7 +213,7 @@ class Simulation {
   /** Runs one random transaction and adds it to the history. */
   async #transact({ client }: TestClient, random: SeededRandom, death: AbortSignal): Promise<void> {
     const acknowledged = this.#lastAcknowledged
-    const locksFirst = fraction(random) < this.#options.pessimisticChance
+    const locksFirst = randomFraction(random) < this.#options.pessimisticProbability
     let txn: BaseTransaction
     let operate: (seen: Footprint) => Promise<void>
     try {
@@ -264,23 +267,23 @@ class Simulation {
   }
 
   async #operate(txn: Transaction, seen: Footprint, random: SeededRandom, signal: AbortSignal): Promise<void> {
-    const stepCount = 1 + below(random, 4)
+    const stepCount = 1 + randomBelow(random, 4)
     for (let step = 0; step < stepCount; step++) {
-      if (below(random, 3) === 0) await this.#pause(below(random, 50))
-      const key = listKey(below(random, listCount))
-      switch (below(random, 8)) {
+      if (randomBelow(random, 3) === 0) await this.#pause(randomBelow(random, 50))
+      const key = listKey(randomBelow(random, listCount))
+      switch (randomBelow(random, 8)) {
         case 0:
           await this.#transfer(txn, random, signal)
           break
         case 1:
           this.#bankTotals.push(
-            await totalOf(txn.scan({ prefix: 'bank/' }, { signal, pageSize: 1 + below(random, 4) })),
+            await totalOf(txn.scan({ prefix: 'bank/' }, { signal, pageSize: 1 + randomBelow(random, 4) })),
           )
           break
         case 2: {
-          const scan = below(random, 2) === 0 ? txn.scan : txn.reverseScan
+          const scan = randomBelow(random, 2) === 0 ? txn.scan : txn.reverseScan
           const found = new Map<string, Uint8Array>()
-          const options = { signal, pageSize: 1 + below(random, 4) }
+          const options = { signal, pageSize: 1 + randomBelow(random, 4) }
           for await (const pair of scan.call(txn, { prefix: 'list/' }, options)) found.set(textOf(pair.key), pair.value)
           for (let index = 0; index < listCount; index++) seen.read(listKey(index), found.get(listKey(index)))
           break
@@ -293,7 +296,7 @@ class Simulation {
         }
         case 4:
           seen.read(key, await txn.get(key, { signal }))
-          if (below(random, 2) === 0) txn.lock(key)
+          if (randomBelow(random, 2) === 0) txn.lock(key)
           break
         default: {
           const value = await txn.get(key, { signal })
@@ -310,15 +313,15 @@ class Simulation {
     random: SeededRandom,
     signal: AbortSignal,
   ): Promise<void> {
-    const stepCount = 1 + below(random, 4)
+    const stepCount = 1 + randomBelow(random, 4)
     for (let step = 0; step < stepCount; step++) {
-      if (below(random, 3) === 0) await this.#pause(below(random, 50))
-      const options = { signal, lockWaitMs: [0, 100, 20_000][below(random, 3)]! }
+      if (randomBelow(random, 3) === 0) await this.#pause(randomBelow(random, 50))
+      const options = { signal, lockWaitTimeoutMs: [0, 100, 20_000][randomBelow(random, 3)]! }
       try {
-        switch (below(random, 7)) {
+        switch (randomBelow(random, 7)) {
           case 6: {
             // This key is not locked. The commit checks that the list has not changed.
-            const key = listKey(below(random, listCount))
+            const key = listKey(randomBelow(random, listCount))
             const value = await txn.get(key, { signal })
             seen.read(key, value)
             txn.put(key, seen.append(key, value))
@@ -334,11 +337,13 @@ class Simulation {
             )
             break
           default: {
-            const keys = Array.from({ length: 1 + below(random, 3) }, () => listKey(below(random, listCount)))
+            const keys = Array.from({ length: 1 + randomBelow(random, 3) }, () =>
+              listKey(randomBelow(random, listCount)),
+            )
             const values = await txn.lock(keys, options)
             for (const [index, key] of keys.entries()) seen.read(key, values[index])
             for (const key of new Set(keys)) {
-              if (below(random, 3) > 0) txn.put(key, seen.append(key, await txn.get(key, { signal })))
+              if (randomBelow(random, 3) > 0) txn.put(key, seen.append(key, await txn.get(key, { signal })))
             }
           }
         }
@@ -351,12 +356,12 @@ class Simulation {
 
   /** Moves money between two accounts. An account without money is deleted, so that the run has deletions and insertions too. */
   async #transfer(txn: BaseTransaction, random: SeededRandom, signal: AbortSignal): Promise<void> {
-    const from = below(random, accountCount)
-    const to = (from + 1 + below(random, accountCount - 1)) % accountCount
+    const from = randomBelow(random, accountCount)
+    const to = (from + 1 + randomBelow(random, accountCount - 1)) % accountCount
     const [held, receiving] = await txn.batchGet([accountKey(from), accountKey(to)], { signal })
     const balance = Number(textOf(held))
     if (balance === 0) return
-    const amount = 1 + below(random, balance)
+    const amount = 1 + randomBelow(random, balance)
     if (amount === balance) txn.delete(accountKey(from))
     else txn.put(accountKey(from), String(balance - amount))
     if (receiving === undefined) txn.insert(accountKey(to), String(amount))
@@ -369,9 +374,9 @@ class Simulation {
       ...Array.from({ length: listCount }, (_, index) => listKey(index)),
     ].map((key) => encodeBytes(new TextEncoder().encode(key)))
     while (!this.#isOver) {
-      await this.#pause(below(random, 1500))
-      const key = boundaries[below(random, boundaries.length)]!
-      if (below(random, 3) === 0) await this.#cluster.kv.mergeAt(key)
+      await this.#pause(randomBelow(random, 1500))
+      const key = boundaries[randomBelow(random, boundaries.length)]!
+      if (randomBelow(random, 3) === 0) await this.#cluster.kv.mergeAt(key)
       else await this.#cluster.kv.splitAt(key)
     }
   }

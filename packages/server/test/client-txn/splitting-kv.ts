@@ -5,7 +5,7 @@ import { type LocalKvOptions, LocalRegions } from '@stratakv/testkit'
 export class SplittingKv extends LocalRegions {
   readonly #placementDriver: PlacementDriver
   /** Called when regions have changed, and awaited before clients can see the change. */
-  onReshaped: () => Promise<void> = () => Promise.resolve()
+  onRegionsChanged: () => Promise<void> = () => Promise.resolve()
 
   constructor(placementDriver: PlacementDriver, options: LocalKvOptions) {
     super(options)
@@ -34,7 +34,7 @@ export class SplittingKv extends LocalRegions {
   }
 
   async #report(ids: readonly number[]): Promise<void> {
-    await this.onReshaped()
+    await this.onRegionsChanged()
     for (const regionId of ids) {
       const { region, term, release } = this.snapshot({ regionId })
       release()

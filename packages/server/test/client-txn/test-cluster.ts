@@ -19,13 +19,13 @@ import { type RpcServer, startRpcServer } from '@stratakv/grpc'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { createMemoryDisk, createMemoryEngine } from '@stratakv/memory'
 import { openPlacementDriver } from '@stratakv/pd-scheduler'
-import { createDeadlockDetector, createLockWaits, inProcessDeadlockLink } from '@stratakv/pessimistic-lock'
+import { createDeadlockDetector, createWaiterManager, inProcessDeadlockLink } from '@stratakv/pessimistic-lock'
 import { tikvMethods } from '@stratakv/proto'
 import type { PrewriteRequest } from '@stratakv/proto/kvrpcpb'
 import { completeConfig, silentLogger } from '@stratakv/server'
 import { defaultStorageOptions, Storage } from '@stratakv/storage'
-import { createTwinChecksum } from '@stratakv/wasm'
-import { tikvService } from '../../src/edge/tikv-service.ts'
+import { createReferenceChecksum } from '@stratakv/wasm'
+import { tikvService } from '../../src/service/tikv-service.ts'
 
 import { SplittingKv } from './splitting-kv.ts'
 
@@ -41,7 +41,7 @@ export interface TestCluster {
   close(): Promise<void>
 }
 
-export const storeAddress = '127.0.0.1:1'
+const storeAddress = '127.0.0.1:1'
 const storeMeta: Omit<StoreMeta, 'id'> = {
   address: storeAddress,
   peerAddress: '',
@@ -56,7 +56,7 @@ const storeMeta: Omit<StoreMeta, 'id'> = {
 
 export interface TestClusterOptions {
   /** False: the store ignores async commit and one-phase commit, and transactions need two phases. */
-  readonly takesOffers: boolean
+  readonly allowsAsyncCommit: boolean
   /** True: connections use a socket on this machine. The clock must then be the system's. */
   readonly overGrpc?: boolean
   /** Default: API V1. */
@@ -65,7 +65,7 @@ export interface TestClusterOptions {
 
 export async function openTestCluster(
   deps: { readonly clock: Clock; readonly random: Random },
-  { takesOffers, overGrpc = false, apiVersion = v1() }: TestClusterOptions,
+  { allowsAsyncCommit, overGrpc = false, apiVersion = v1() }: TestClusterOptions,
 ): Promise<TestCluster> {
   const { clock, random } = deps
   const telemetry = noTelemetry()
@@ -88,7 +88,7 @@ export async function openTestCluster(
   const maxEntryBytes = config['raftstore.raft-entry-max-size']
   const kv = new SplittingKv(placementDriver, { engine, storeId, regions: [region], maxEntryBytes })
   const detector = createDeadlockDetector({ clock, link: inProcessDeadlockLink([]), telemetry })
-  const lockWaits = createLockWaits({ clock, detector, telemetry })
+  const lockWaits = createWaiterManager({ clock, detector, telemetry })
   const storage = new Storage(
     {
       kv,
@@ -98,14 +98,14 @@ export async function openTestCluster(
       telemetry,
       apiVersion,
       admission: unlimitedAdmission(),
-      checksum: createTwinChecksum(),
+      checksum: createReferenceChecksum(),
       destroyRange: () => Promise.resolve(),
     },
     defaultStorageOptions,
   )
   kv.observe(storage.observer)
   kv.observe(detector.observer)
-  kv.onReshaped = () => storage.awaitMaxTs()
+  kv.onRegionsChanged = () => storage.awaitMaxTs()
   await storage.awaitMaxTs()
   const clusterId = await placementDriver.clusterId()
   const splitRegion = () => Promise.reject(new Error('regions are split by kv.splitAt here'))
@@ -114,7 +114,7 @@ export async function openTestCluster(
   const unexpected: unknown[] = []
   const onUnexpectedError = (_: string, error: unknown) => unexpected.push(error)
   const served = tikvService({ node, faultyCalls: undefined, onUnexpectedError })
-  const methods = takesOffers ? served : served.map(declining)
+  const methods = allowsAsyncCommit ? served : served.map(withoutAsyncCommit)
   const listening = overGrpc ? await listen(methods, clock, onUnexpectedError) : undefined
   if (listening !== undefined) {
     const store = await placementDriver.store(storeId)
@@ -155,7 +155,7 @@ function listen(
  * Removes async commit and one-phase commit from prewrites. The responses then have no timestamps, and the client
  * commits in two phases.
  */
-function declining(binding: MethodBinding): MethodBinding {
+function withoutAsyncCommit(binding: MethodBinding): MethodBinding {
   if (binding.style !== 'unary' || binding.method.path !== tikvMethods.kvPrewrite.path) return binding
   return unary(binding.method, (request, call) => {
     const plain = { ...(request as PrewriteRequest), useAsyncCommit: false, secondaries: [], tryOnePc: false }

@@ -10,13 +10,13 @@ import { openTestCluster } from './test-cluster.ts'
 
 const deps = { clock: systemClock(), random: systemRandom(), telemetry: noTelemetry() }
 
-for (const takesOffers of [true, false]) {
-  describe(`in this process, over four regions, ${takesOffers ? 'with' : 'without'} async and one-phase commit`, () => {
+for (const allowsAsyncCommit of [true, false]) {
+  describe(`in this process, over four regions, ${allowsAsyncCommit ? 'with' : 'without'} async and one-phase commit`, () => {
     txnClientCases(
       { describe, it, expect },
       {
         async create() {
-          const cluster = await openTestCluster(deps, { takesOffers })
+          const cluster = await openTestCluster(deps, { allowsAsyncCommit })
           for (const key of ['b', 'd', 'key 300']) await cluster.kv.splitAt(encodeBytes(new TextEncoder().encode(key)))
           const { placementDriver } = cluster
           const [client, other] = [0, 1].map(() => createClient({ ...deps, rpc: cluster.connect(), placementDriver }))

@@ -7,30 +7,30 @@ import { type ServedTestNode, serveTestNode } from '../support/test-node.ts'
 describe('the NgMonitoring-compatible profiling API', () => {
   let served: ServedTestNode
   /** Address of a store that was closed. */
-  let away: string
+  let closedStore: string
   let group: GroupReport
   /** Query parameters that select the stored CPU profile. */
   let target: string
 
-  const ask = (path: string, init?: RequestInit) => fetch(`http://${served.endpoints.status}${path}`, init)
-  const askProfiles = (path: string) => ask(`/continuous_profiling${path}`)
+  const send = (path: string, init?: RequestInit) => fetch(`http://${served.endpoints.status}${path}`, init)
+  const getProfiles = (path: string) => send(`/continuous_profiling${path}`)
   const now = () => Math.floor(Date.now() / 1000)
   const lastMinutes = () => `begin_time=${now() - 600}&end_time=${now()}`
 
   beforeAll(async () => {
     served = await serveTestNode({ 'replication.max-replicas': 1 }, { profiling: true })
     const other = await serveTestNode({ 'pd.endpoints': [served.endpoints.pd], 'replication.max-replicas': 1 })
-    away = other.endpoints.store
+    closedStore = other.endpoints.store
     await other[Symbol.asyncDispose]()
     // After a second there are samples, and changing the interval stores them immediately.
-    await (await ask('/debug/pprof/profile?seconds=1')).text()
+    await (await send('/debug/pprof/profile?seconds=1')).text()
     const body = JSON.stringify({ continuous_profiling: { interval_seconds: 30, profile_seconds: 10 } })
-    const changed = await ask('/continuous_profiling/config', { method: 'POST', body })
+    const changed = await send('/continuous_profiling/config', { method: 'POST', body })
     expect(await changed.json()).toEqual({
       status: 'error',
       message: expect.stringMatching(/^store \d+: .*ECONNREFUSED/),
     })
-    const groups = async () => (await (await askProfiles(`/group_profiles?${lastMinutes()}`)).json()) as GroupReport[]
+    const groups = async () => (await (await getProfiles(`/group_profiles?${lastMinutes()}`)).json()) as GroupReport[]
     group = await vi.waitFor(
       async () => {
         const [first] = await groups()
@@ -45,14 +45,14 @@ describe('the NgMonitoring-compatible profiling API', () => {
 
   it('groups profiles, and lists them despite an unreachable store', async () => {
     expect(group).toMatchObject({ state: 'finished_with_error', component_num: { tikv: 2 } })
-    const detail = (await (await askProfiles(`/group_profile/detail?ts=${group.ts}`)).json()) as GroupDetailReport
+    const detail = (await (await getProfiles(`/group_profile/detail?ts=${group.ts}`)).json()) as GroupDetailReport
     const stateOf = (address: string) => detail.target_profiles.find((each) => each.target.address === address)
     expect(stateOf(served.endpoints.store)).toMatchObject({ state: 'finished', profile_type: 'profile', error: '' })
-    expect(stateOf(away)).toMatchObject({ state: 'failed', error: expect.stringContaining('ECONNREFUSED') })
+    expect(stateOf(closedStore)).toMatchObject({ state: 'failed', error: expect.stringContaining('ECONNREFUSED') })
   })
 
   it('serves a profile in each format', async () => {
-    const view = (format: string) => askProfiles(`/single_profile/view?ts=${group.ts}&${target}${format}`)
+    const view = (format: string) => getProfiles(`/single_profile/view?ts=${group.ts}&${target}${format}`)
     expect(await (await view('')).text()).toMatch(/^<svg /)
     const message = new Uint8Array(await (await view('&data_format=protobuf')).arrayBuffer())
     expect(timesOf(await decodeProfile(message)).durationMs).toBeGreaterThan(0)
@@ -60,9 +60,9 @@ describe('the NgMonitoring-compatible profiling API', () => {
   })
 
   it('serves profiles as an archive', async () => {
-    const answer = await askProfiles(`/download?ts=${group.ts}&${target}`)
-    expect(answer.headers.get('content-type')).toBe('application/zip')
-    const files = unzipSync(new Uint8Array(await answer.arrayBuffer()))
+    const response = await getProfiles(`/download?ts=${group.ts}&${target}`)
+    expect(response.headers.get('content-type')).toBe('application/zip')
+    const files = unzipSync(new Uint8Array(await response.arrayBuffer()))
     const name = `profile_tikv_${served.endpoints.store.replace(':', '_')}_${group.ts}.proto`
     expect(Object.keys(files)).toEqual([name, 'README.md'])
     expect(timesOf(await decodeProfile(files[name]!)).unixMs).toBe(group.ts * 1000)
@@ -75,19 +75,19 @@ describe('the NgMonitoring-compatible profiling API', () => {
       expect(await (await fetch(`http://${url}`)).json()).toMatchObject({ continuous_profiling: settings })
     }
     // The status port still serves TiKV's config at this path.
-    expect(await (await ask('/config')).json()).toMatchObject({ storage: { engine: 'memory' } })
+    expect(await (await send('/config')).json()).toMatchObject({ storage: { engine: 'memory' } })
   })
 
   it('lists the stores as components, and estimates the profile size', async () => {
     const [ip, port] = served.endpoints.store.split(':')
-    const components = await (await askProfiles('/components')).json()
+    const components = await (await getProfiles('/components')).json()
     expect(components).toContainEqual({
       name: 'tikv',
       ip,
       port: Number(port),
       status_port: Number(served.endpoints.status!.split(':')[1]),
     })
-    const { instance_count, profile_size } = await (await askProfiles('/estimate_size')).json()
+    const { instance_count, profile_size } = await (await getProfiles('/estimate_size')).json()
     expect(instance_count).toBe(2)
     expect(profile_size).toBeGreaterThan(1000)
   })
@@ -104,12 +104,15 @@ describe('the NgMonitoring-compatible profiling API', () => {
       '/download?ts=1',
     ]
     for (const path of wrong) {
-      const answer = await askProfiles(path)
-      expect([answer.status, await answer.json()], path).toEqual([503, { status: 'error', message: expect.anything() }])
+      const response = await getProfiles(path)
+      expect([response.status, await response.json()], path).toEqual([
+        503,
+        { status: 'error', message: expect.anything() },
+      ])
     }
     for (const body of ['', '{"log": {}}', '{"continuous_profiling": {"color": 1}}', '{"continuous_profiling": 1}']) {
-      expect((await ask('/continuous_profiling/config', { method: 'POST', body })).status, body).toBe(503)
+      expect((await send('/continuous_profiling/config', { method: 'POST', body })).status, body).toBe(503)
     }
-    expect((await askProfiles('/other')).status).toBe(404)
+    expect((await getProfiles('/other')).status).toBe(404)
   })
 })

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { RpcClient, tikvMethods } from '../support/rpc-client.ts'
 import { bytes } from '../support/test-node.ts'
 
-const quick: Partial<Config> = {
+const fastConfig: Partial<Config> = {
   'server.addr': '127.0.0.1:0',
   'server.status-addr': '',
   'embedded-pd.addr': '127.0.0.1:0',
@@ -39,7 +39,7 @@ interface Started {
 }
 
 async function startNode(name: string, config: Partial<Config> = {}): Promise<Started> {
-  const node = await StorageNode.open({ dataDir: join(parent, name), config: { ...quick, ...config } })
+  const node = await StorageNode.open({ dataDir: join(parent, name), config: { ...fastConfig, ...config } })
   nodes.push(node)
   const { pd, store } = await node.serve()
   return { node, pd, store }
@@ -84,8 +84,8 @@ class StaleReader implements Disposable {
   /** Resolves when the replica's safe timestamp has reached `version`. */
   ready(key: string, version: Timestamp): Promise<kvrpcpb.GetResponse> {
     return until(async () => {
-      const answer = await this.get(key, version)
-      return answer.regionError?.dataIsNotReady === undefined ? answer : undefined
+      const response = await this.get(key, version)
+      return response.regionError?.dataIsNotReady === undefined ? response : undefined
     })
   }
 

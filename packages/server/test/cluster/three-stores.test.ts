@@ -12,7 +12,7 @@ import { RpcClient, tikvMethods } from '../support/rpc-client.ts'
 import { bytes } from '../support/test-node.ts'
 
 /** Short intervals, so that what takes minutes in production takes seconds. */
-const quick: Partial<Config> = {
+const fastConfig: Partial<Config> = {
   'server.addr': '127.0.0.1:0',
   'server.status-addr': '',
   'embedded-pd.addr': '127.0.0.1:0',
@@ -33,16 +33,16 @@ afterEach(async () => {
 })
 
 async function startNode(name: string, config: Partial<Config>): Promise<{ node: StorageNode; pd: string }> {
-  const node = await StorageNode.open({ dataDir: join(parent, name), config: { ...quick, ...config } })
+  const node = await StorageNode.open({ dataDir: join(parent, name), config: { ...fastConfig, ...config } })
   nodes.push(node)
   const { pd } = await node.serve()
   return { node, pd }
 }
 
 /** Polls until the condition holds, bounded by the test's timeout. */
-async function until(isSo: () => Promise<boolean>): Promise<void> {
+async function until(condition: () => Promise<boolean>): Promise<void> {
   const clock = systemClock()
-  while (!(await isSo())) await sleep(clock, 50)
+  while (!(await condition())) await sleep(clock, 50)
 }
 
 /** Resolves when the region of the first key has a voter on three stores. */
@@ -156,7 +156,7 @@ describe('three stores', () => {
       })
     }
 
-    const txns = await Promise.all(all.map((node) => node.begin({ mode: 'pessimistic', lockWaitMs: 20_000 })))
+    const txns = await Promise.all(all.map((node) => node.begin({ mode: 'pessimistic', lockWaitTimeoutMs: 20_000 })))
     await Promise.all(txns.map((txn, at) => txn.lock([keys[at]!])))
     const ends = await Promise.allSettled(
       txns.map(async (txn, at) => {
@@ -167,6 +167,6 @@ describe('three stores', () => {
     const failures = ends.flatMap((end) => (end.status === 'rejected' ? [end.reason] : []))
     expect(failures).toHaveLength(1)
     expect(failures[0]).toBeInstanceOf(DeadlockError)
-    expect(failures[0].circle).toHaveLength(3)
+    expect(failures[0].waitChain).toHaveLength(3)
   })
 })

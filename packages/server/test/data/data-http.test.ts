@@ -13,27 +13,27 @@ beforeAll(async () => {
 })
 afterAll(async () => served[Symbol.asyncDispose]())
 
-async function ask(path: string, init?: RequestInit) {
-  const answer = await fetch(`http://${served.endpoints.status}/dashboard/api/data/${path}`, init)
-  const text = await answer.text()
-  return { status: answer.status, headers: answer.headers, text, body: answer.ok ? JSON.parse(text) : undefined }
+async function send(path: string, init?: RequestInit) {
+  const response = await fetch(`http://${served.endpoints.status}/dashboard/api/data/${path}`, init)
+  const text = await response.text()
+  return { status: response.status, headers: response.headers, text, body: response.ok ? JSON.parse(text) : undefined }
 }
 
 describe('a list of keys', () => {
   it('returns one page and the start of the next', async () => {
-    const { body } = await ask(`keys?start=${hex('users/')}&end=${hex('users0')}&limit=2`)
+    const { body } = await send(`keys?start=${hex('users/')}&end=${hex('users0')}&limit=2`)
     expect(body).toEqual({
       api_version: 'V1',
       can_change: false,
       keys: [hex('users/1'), hex('users/2')].map((key) => ({ key, value: { start: hex('value'), byte_count: 5 } })),
       next: hex('users/3'),
     })
-    const rest = await ask(`keys?start=${body.next}&end=${hex('users0')}&limit=2`)
+    const rest = await send(`keys?start=${body.next}&end=${hex('users0')}&limit=2`)
     expect(rest.body).toMatchObject({ keys: [{ key: hex('users/3') }], next: null })
   })
 
   it('includes HTML-like and binary keys', async () => {
-    const { body } = await ask('keys')
+    const { body } = await send('keys')
     const keys = body.keys.map(({ key }: { key: string }) => key)
     expect(keys).toContain(hex(odd[0]))
     expect(keys.at(-1)).toBe('FF005C')
@@ -42,12 +42,12 @@ describe('a list of keys', () => {
   it.each(['keys?limit=0', 'keys?limit=1e9', 'keys?start=xyz', 'keys?mode=other', 'key?key='])(
     'rejects %s',
     async (path) => {
-      expect((await ask(path)).status).toBe(400)
+      expect((await send(path)).status).toBe(400)
     },
   )
 
   it('reports that API V1 has no keyspaces', async () => {
-    const { status, text } = await ask('keys?keyspace=orders')
+    const { status, text } = await send('keys?keyspace=orders')
     expect([status, text]).toEqual([502, expect.stringContaining('keyspaces')])
   })
 })
@@ -56,7 +56,7 @@ describe('a key', () => {
   it('shows a preview of a large value, which can be downloaded in full', async () => {
     const large = new Uint8Array(3_000_000).fill(0x61)
     await served.node.raw.put('zz-large', large)
-    const { body } = await ask(`key?key=${hex('zz-large')}`)
+    const { body } = await send(`key?key=${hex('zz-large')}`)
     expect(body.value.byte_count).toBe(large.length)
     expect(body.value.start.length).toBe(2 * 64 * 1024)
     const file = await fetch(`http://${served.endpoints.status}/dashboard/api/data/value?key=${hex('zz-large')}`)
@@ -71,7 +71,7 @@ describe('a key', () => {
     await node.txn((txn) => txn.put('txn-key', 'two'))
     const txn = await node.begin({ mode: 'pessimistic' })
     await txn.lock(['txn-key'])
-    const { body } = await ask(`key?mode=txn&key=${hex('txn-key')}`)
+    const { body } = await send(`key?mode=txn&key=${hex('txn-key')}`)
     await txn.rollback()
     expect(body.versions.map(({ kind }: { kind: string }) => kind)).toEqual(['put', 'delete', 'put'])
     expect(body).toMatchObject({
@@ -88,7 +88,7 @@ describe('changes', () => {
 
   it('are rejected unless enabled in the config', async () => {
     for (const init of [put, { method: 'DELETE' }]) {
-      const { status, text } = await ask(path, init)
+      const { status, text } = await send(path, init)
       expect([status, text]).toEqual([403, expect.stringContaining('dashboard.data-changes')])
     }
     expect(await served.node.raw.get('changed')).toBeUndefined()
@@ -107,8 +107,8 @@ describe('changes', () => {
   it('are rejected for cross-site requests', async () => {
     await using open = await serveTestNode({ 'dashboard.data-changes': true })
     const headers = { origin: 'http://evil.example', 'sec-fetch-site': 'cross-site' }
-    const answer = await fetch(`http://${open.endpoints.status}/dashboard/api/data/${path}`, { ...put, headers })
-    expect(answer.status).toBe(403)
+    const response = await fetch(`http://${open.endpoints.status}/dashboard/api/data/${path}`, { ...put, headers })
+    expect(response.status).toBe(403)
     expect(await open.node.raw.get('changed')).toBeUndefined()
   })
 })

@@ -35,9 +35,9 @@ describe('a fault rule', () => {
       [{ fault: 'EIO', on: 'read', method: 'KvGet' }, 'method'],
     ]
     for (const [rule, field] of cases) {
-      const refuse = () => checkFaultRule(rule)
-      expect(refuse, JSON.stringify(rule)).toThrow(FaultRuleError)
-      expect(refuse, JSON.stringify(rule)).toThrow(expect.objectContaining({ field }))
+      const validate = () => checkFaultRule(rule)
+      expect(validate, JSON.stringify(rule)).toThrow(FaultRuleError)
+      expect(validate, JSON.stringify(rule)).toThrow(expect.objectContaining({ field }))
     }
   })
 })

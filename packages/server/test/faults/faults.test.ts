@@ -4,7 +4,7 @@ import type * as errorpb from '@stratakv/proto/errorpb'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { GetMembersRequest, RequestHeader, TsoRequest } from '@stratakv/proto/pdpb'
 import { BatchCommandsRequest, type BatchCommandsRequest_Request } from '@stratakv/proto/tikvpb'
-import { FaultsExposedError, FaultsOffError, StorageNode } from '@stratakv/server'
+import { FaultsDisabledError, FaultsExposedError, StorageNode } from '@stratakv/server'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { type FailedCall, pdMethods, tikvMethods } from '../support/rpc-client.ts'
 import { anyPorts, bytes, rawGet, rawPut, type ServedTestNode, serveTestNode } from '../support/test-node.ts'
@@ -24,15 +24,15 @@ const getCmd = (key: string): { cmd: Cmd } => ({
 })
 const failureOf = <Res>(call: Promise<Res>): Promise<FailedCall> =>
   call.then(
-    (answer) => {
-      throw new Error(`succeeded: ${JSON.stringify(answer)}`)
+    (response) => {
+      throw new Error(`succeeded: ${JSON.stringify(response)}`)
     },
     ({ code, details }: FailedCall) => ({ code, details }),
   )
 
 describe('an injected region error', () => {
   /** Each error as a store returns it (kvproto errorpb.Error): the field, and the message that clients may match. */
-  const says: Readonly<Record<string, () => Partial<errorpb.Error>>> = {
+  const message: Readonly<Record<string, () => Partial<errorpb.Error>>> = {
     NotLeader: () => ({
       message: `peer is not leader for region ${context().regionId}, leader may be none`,
       notLeader: { regionId: context().regionId, leader: undefined },
@@ -61,15 +61,15 @@ describe('an injected region error', () => {
     DiskFull: () => ({ diskFull: { storeId: [served.route.storeId], reason: 'injected by a fault rule' } as never }),
   }
 
-  for (const [fault, error] of Object.entries(says)) {
+  for (const [fault, error] of Object.entries(message)) {
     it(`${fault}, as a call and inside BatchCommands`, async () => {
       await rawPut(served.store, served.route, 'there', 'value')
       add(`Raw*: ${fault}`)
       const request = kvrpcpb.RawGetRequest.create({ context: context(), key: bytes('there') })
       const expected = { regionError: expect.objectContaining(error()), value: bytes(''), notFound: false }
       expect(await served.store.call(tikvMethods.rawGet, request)).toMatchObject(expected)
-      const [answer] = await served.store.batch([getCmd('there')])
-      expect(answer).toMatchObject({ cmd: { case: 'rawGet', value: expected } })
+      const [response] = await served.store.batch([getCmd('there')])
+      expect(response).toMatchObject({ cmd: { case: 'rawGet', value: expected } })
       served.node.faults.clear()
       expect(await rawGet(served.store, served.route, 'there')).toBe('value')
     })
@@ -78,20 +78,21 @@ describe('an injected region error', () => {
   it("matches the store's own error response for every command", async () => {
     const lost = { ...context(), regionId: 99 }
     const natural = new Map<string, object>()
-    const ask = (method: MethodDefinition<unknown, unknown>): Promise<object> => {
+    const send = (method: MethodDefinition<unknown, unknown>): Promise<object> => {
       const request = { ...(method.request.decode(new Uint8Array(0)) as object), context: lost, key: bytes('k') }
       return served.store.call(method, request) as Promise<object>
     }
     const commands = Object.values(tikvMethods).filter(({ kind }) => kind === 'unary')
     for (const method of commands as MethodDefinition<unknown, unknown>[]) {
-      const answer = await ask(method).catch(() => undefined)
-      if (answer !== undefined && (answer as { regionError?: object }).regionError) natural.set(method.path, answer)
+      const response = await send(method).catch(() => undefined)
+      if (response !== undefined && (response as { regionError?: object }).regionError)
+        natural.set(method.path, response)
     }
     expect([...natural.keys()].length).toBeGreaterThan(15)
     add('*: RegionNotFound')
     for (const method of commands as MethodDefinition<unknown, unknown>[]) {
-      const answer = natural.get(method.path)
-      if (answer !== undefined) expect(await ask(method), method.path).toEqual(answer)
+      const response = natural.get(method.path)
+      if (response !== undefined) expect(await send(method), method.path).toEqual(response)
     }
     expect(served.node.faults.list()).toMatchObject([{ firedCount: natural.size }])
   })
@@ -135,15 +136,15 @@ describe('a call with an injected fault', () => {
 
   it('without a response is executed or not, and does not block other calls', async () => {
     add('RawPut: drop times 1')
-    add('RawPut: drop-answer times 1')
+    add('RawPut: drop-response times 1')
     const lost: string[] = []
-    for (const key of ['dropped', 'answer dropped']) {
+    for (const key of ['dropped', 'response dropped']) {
       void rawPut(served.store, served.route, key, 'v')
         .finally(() => lost.push(key))
         .catch(() => {})
     }
     await rawPut(served.store, served.route, 'third', 'v')
-    expect(await rawGet(served.store, served.route, 'answer dropped')).toBe('v')
+    expect(await rawGet(served.store, served.route, 'response dropped')).toBe('v')
     expect(await rawGet(served.store, served.route, 'dropped')).toBeUndefined()
     expect(lost).toEqual([])
   })
@@ -190,8 +191,8 @@ describe('a call with an injected fault', () => {
     expect(await failureOf(served.pd.call(pdMethods.getMembers, GetMembersRequest.create()))).toMatchObject({
       code: status.UNAVAILABLE,
     })
-    const { answers, status: end } = await served.pd.converse(pdMethods.tso, [tso, tso, tso, tso])
-    expect([answers.length, end.code]).toEqual([3, status.UNAVAILABLE])
+    const { responses, status: end } = await served.pd.exchange(pdMethods.tso, [tso, tso, tso, tso])
+    expect([responses.length, end.code]).toEqual([3, status.UNAVAILABLE])
   })
 })
 
@@ -218,11 +219,11 @@ describe('an injected disk error', () => {
     await rawPut(served.store, served.route, 'on disk', 'v')
     add('disk write: EIO times 1')
     expect(await failureOf(rawPut(served.store, served.route, 'failed', 'v'))).toMatchObject({ code: status.UNKNOWN })
-    const refused = await served.store.call(tikvMethods.rawPut, putRequest('refused'))
-    expect(refused.regionError?.message).toContain('rejects writes')
+    const rejected = await served.store.call(tikvMethods.rawPut, putRequest('rejected'))
+    expect(rejected.regionError?.message).toContain('rejects writes')
     expect(await rawGet(served.store, served.route, 'on disk')).toBe('v')
     served.node.faults.clear()
-    await rawPut(served.store, served.route, 'refused', 'v')
+    await rawPut(served.store, served.route, 'rejected', 'v')
   })
 
   it('ENOSPC in a write: the outcome is unknown, then disk_full', async () => {
@@ -246,8 +247,8 @@ describe('a frozen node', () => {
   it('responds to nothing on any transport until it is thawed', async () => {
     await rawPut(served.store, served.route, 'there', 'value')
     served.node.faults.freeze()
-    const answered: string[] = []
-    const note = (name: string) => () => answered.push(name)
+    const responded: string[] = []
+    const note = (name: string) => () => responded.push(name)
     const calls = [
       rawGet(served.store, served.route, 'there').then(note('unary')),
       served.store.batch([getCmd('there')]).then(note('batch')),
@@ -257,11 +258,11 @@ describe('a frozen node', () => {
     ]
     // The status port keeps working, and its response shows that earlier calls have reached the node.
     for (let round = 0; round < 20; round++) await fetch(`http://${served.endpoints.status}/status`)
-    expect(answered).toEqual([])
+    expect(responded).toEqual([])
     expect(served.node.faults.frozen).toEqual(['store', 'pd'])
     served.node.faults.thaw()
     await Promise.all(calls)
-    expect(answered.length).toBe(5)
+    expect(responded.length).toBe(5)
     expect(await rawGet(served.store, served.route, 'frozen')).toBe('v')
   })
 
@@ -300,9 +301,9 @@ describe('faults', () => {
 
   it('are disabled by default: no API, no path, no metric', async () => {
     await using plain = await serveTestNode()
-    expect(() => plain.node.faults).toThrow(FaultsOffError)
-    const answer = await fetch(`http://${plain.endpoints.status}/faults`)
-    expect(answer.status).toBe(404)
+    expect(() => plain.node.faults).toThrow(FaultsDisabledError)
+    const response = await fetch(`http://${plain.endpoints.status}/faults`)
+    expect(response.status).toBe(404)
     const metrics = await (await fetch(`http://${plain.endpoints.status}/metrics`)).text()
     expect(metrics).not.toContain('stratakv_faults')
   })
@@ -324,14 +325,14 @@ describe('faults', () => {
 })
 
 describe('faults over HTTP', () => {
-  const ask = async (method: string, path: string, body?: unknown) => {
+  const send = async (method: string, path: string, body?: unknown) => {
     const init = body === undefined ? { method } : { method, body: JSON.stringify(body) }
-    const answer = await fetch(`http://${served.endpoints.status}${path}`, init)
-    return { status: answer.status, body: (await answer.json()) as Record<string, unknown> }
+    const response = await fetch(`http://${served.endpoints.status}${path}`, init)
+    return { status: response.status, body: (await response.json()) as Record<string, unknown> }
   }
 
   it('are added, listed and removed', async () => {
-    const added = await ask('POST', '/faults', [
+    const added = await send('POST', '/faults', [
       'KvPrewrite: ServerIsBusy 10%',
       { fault: 'drop', method: 'Tso', times: 1 },
     ])
@@ -342,16 +343,16 @@ describe('faults over HTTP', () => {
       },
     })
     const { id } = (added.body.rules as { id: number }[])[0]!
-    expect(await ask('GET', '/faults')).toMatchObject({
+    expect(await send('GET', '/faults')).toMatchObject({
       status: 200,
       body: { seed: 11, frozen: [], rules: [{ id }, {}] },
     })
-    expect(await ask('DELETE', `/faults/${id}`)).toMatchObject({
+    expect(await send('DELETE', `/faults/${id}`)).toMatchObject({
       status: 200,
       body: { rules: [{ text: 'Tso: drop times 1' }] },
     })
-    expect((await ask('DELETE', `/faults/${id}`)).status).toBe(404)
-    expect(await ask('DELETE', '/faults')).toMatchObject({ status: 200, body: { rules: [] } })
+    expect((await send('DELETE', `/faults/${id}`)).status).toBe(404)
+    expect(await send('DELETE', '/faults')).toMatchObject({ status: 200, body: { rules: [] } })
   })
 
   it('are rejected atomically, with the invalid field', async () => {
@@ -361,7 +362,7 @@ describe('faults over HTTP', () => {
       [{ fault: 'Tso' }, 'fault'],
     ] as const
     for (const [rules, field] of cases) {
-      expect(await ask('POST', '/faults', rules)).toMatchObject({
+      expect(await send('POST', '/faults', rules)).toMatchObject({
         status: 400,
         body: { error: { code: 'SERVER_FAULT_RULE', field } },
       })
@@ -375,10 +376,10 @@ describe('faults over HTTP', () => {
   })
 
   it('freeze and thaw', async () => {
-    expect(await ask('POST', '/faults/freeze?part=pd')).toMatchObject({ status: 200, body: { frozen: ['pd'] } })
+    expect(await send('POST', '/faults/freeze?part=pd')).toMatchObject({ status: 200, body: { frozen: ['pd'] } })
     expect(await rawGet(served.store, served.route, 'there')).toBe('value')
-    expect(await ask('POST', '/faults/thaw')).toMatchObject({ status: 200, body: { frozen: [] } })
-    expect(await ask('POST', '/faults/freeze?part=half')).toMatchObject({
+    expect(await send('POST', '/faults/thaw')).toMatchObject({ status: 200, body: { frozen: [] } })
+    expect(await send('POST', '/faults/freeze?part=half')).toMatchObject({
       status: 400,
       body: { error: { field: 'part' } },
     })

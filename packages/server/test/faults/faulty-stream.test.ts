@@ -1,9 +1,9 @@
 import { RpcStatusError, type RpcStream, rpcStatus } from '@stratakv/core'
 import { settled, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { FaultyStream, type StreamRules } from '../../src/edge/faulty-stream.ts'
 import type { CallAction } from '../../src/faults/fault-table.ts'
 import { FrozenGate } from '../../src/faults/frozen-gate.ts'
+import { FaultyStream, type StreamRules } from '../../src/service/faulty-stream.ts'
 
 /** A scripted transport side of a stream. The handler responds to each message `n` with `-n`. */
 class Script implements RpcStream<number, number> {
@@ -112,7 +112,7 @@ describe('a FaultyStream', () => {
   })
 
   it('stops responding after a dropped request or response', async () => {
-    for (const fault of ['drop', 'drop-answer'] as const) {
+    for (const fault of ['drop', 'drop-response'] as const) {
       const { script } = played(undefined, { ruleId: 1, fault })
       script.say(1)
       script.say(2)

@@ -82,10 +82,10 @@ describe('a node with built-in GC', () => {
       const startTs = await timestamp()
       const mutations = keys.map((key) => ({ kind: 'put' as const, key: bytes(key), value: bytes('new') }))
       const primary = bytes(keys[0]!)
-      const answer = await storage.execute(
+      const response = await storage.execute(
         prewriteCommand({ context, mutations, primary, startTs, lockTtlMs: 3000, ...more }),
       )
-      return { startTs, minCommitTs: answer.minCommitTs }
+      return { startTs, minCommitTs: response.minCommitTs }
     }
     const pairs = ['committed', 'uncommitted', 'async', 'half'].map((name) => [`${name} 1`, `${name} 2`] as const)
     for (const key of pairs.flat()) {

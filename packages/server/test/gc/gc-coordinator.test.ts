@@ -14,7 +14,7 @@ let pd: EmbeddedPlacementDriver
 let resolved: Timestamp[]
 let resolve: (safePoint: Timestamp) => Promise<ResolvedLocks>
 let lines: string[]
-let isInCharge: boolean
+let isGcLeader: boolean
 let coordinator: GcCoordinator
 
 beforeEach(async () => {
@@ -26,7 +26,7 @@ beforeEach(async () => {
   )
   resolved = []
   lines = []
-  isInCharge = true
+  isGcLeader = true
   resolve = async () => nothingLeft
   const note = (message: string) => lines.push(message)
   coordinator = new GcCoordinator(
@@ -34,7 +34,7 @@ beforeEach(async () => {
       clock,
       placementDriver: pd,
       records: etcdRecords(pd.etcd),
-      isInCharge: () => isInCharge,
+      isGcLeader: () => isGcLeader,
       telemetry: noTelemetry(),
       logger: { debug: note, info: note, warn: note, error: note },
       resolveLocksBefore(safePoint) {
@@ -145,13 +145,13 @@ describe('the schedule', () => {
   })
 
   it('runs only on the GC leader, and a new leader takes over within a minute', async () => {
-    isInCharge = false
+    isGcLeader = false
     coordinator.start()
     await clock.advance(30 * minute)
     expect(resolved).toEqual([])
     // The previous leader's progress is not mistaken for external GC.
     await pd.updateGcSafePoint(aimAt(25 * minute), builtInGcCaller)
-    isInCharge = true
+    isGcLeader = true
     await clock.advance(minute + clientCacheMs)
     expect(resolved).toHaveLength(1)
     expect(lines).toEqual(['advanced the GC safe point'])

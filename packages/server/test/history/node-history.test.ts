@@ -1,8 +1,8 @@
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
-import { commandFigures, quantile } from '../../src/history/command-figures.ts'
-import { FigureHistory } from '../../src/history/figure-history.ts'
+import { commandMetrics, quantile } from '../../src/history/command-metrics.ts'
 import { historyHttp } from '../../src/history/history-http.ts'
+import { MetricHistory } from '../../src/history/metric-history.ts'
 import { NodeHistory } from '../../src/history/node-history.ts'
 import { prometheusTelemetry } from '../../src/prometheus-telemetry.ts'
 
@@ -26,7 +26,7 @@ it('computes command metrics between two readings, excluding streams', () => {
     durations: durations(['kv_get', [100, 20, 0]], ['kv_scan', [0, 0, 0]], ['batch_commands', [0, 0, 9]]),
     failures: new Map([['kv_get', 5]]),
   }
-  expect(Object.fromEntries(commandFigures(before, after, 10))).toEqual({
+  expect(Object.fromEntries(commandMetrics(before, after, 10))).toEqual({
     'rate:kv_get': 2,
     'p99_ms:kv_get': expect.closeTo(1.99, 5),
     'rate:kv_scan': 0,
@@ -41,10 +41,10 @@ it('records metrics in aligned intervals, and serves them', async () => {
   let cpuSeconds = 0
   const history = new NodeHistory({
     clock,
-    figures: new FigureHistory(),
+    metrics: new MetricHistory(),
     telemetry,
     loopDelay: { take: () => ({ p99Ms: 7, maxMs: 9 }), close() {} },
-    processUse: () => ({ cpuSeconds, memoryBytes: 1000 }),
+    processUsage: () => ({ cpuSeconds, memoryBytes: 1000 }),
     store: () => ({
       regionCount: 3,
       leaderCount: 2,
@@ -53,20 +53,23 @@ it('records metrics in aligned intervals, and serves them', async () => {
     }),
   })
   const http = historyHttp(clock, history)
-  const ask = async (query: string, method = 'GET') => {
-    const answer = await http({ method, path: '/history', query: new URLSearchParams(query), body: '' })
-    return { status: answer!.status, body: answer!.status === 200 ? JSON.parse(String(answer!.body)) : answer!.body }
+  const send = async (query: string, method = 'GET') => {
+    const response = await http({ method, path: '/history', query: new URLSearchParams(query), body: '' })
+    return {
+      status: response!.status,
+      body: response!.status === 200 ? JSON.parse(String(response!.body)) : response!.body,
+    }
   }
   await clock.advance(6000)
   durations.observe(0.01, 'kv_get')
   cpuSeconds = 5
   await clock.advance(10_000)
   const from = Date.UTC(2026, 11, 23, 3, 12)
-  expect((await ask(`from=${from}`)).body).toMatchObject({
+  expect((await send(`from=${from}`)).body).toMatchObject({
     unix_ms: from + 20_000,
     from,
     interval_ms: 10_000,
-    figures: {
+    metrics: {
       'rate:kv_get': [null, 0.1, null],
       cpu_cores: [0, 0.5, null],
       loop_delay_p99_ms: [7, 7, null],
@@ -74,9 +77,9 @@ it('records metrics in aligned intervals, and serves them', async () => {
       disk_available_bytes: [40, 40, null],
     },
   })
-  expect((await ask('')).body.from).toBe(from + 20_000 - 60 * minute)
-  for (const wrong of ['from=x', 'from=-1', 'from=9&to=8']) expect((await ask(wrong)).status).toBe(400)
-  expect((await ask('', 'POST')).status).toBe(405)
+  expect((await send('')).body.from).toBe(from + 20_000 - 60 * minute)
+  for (const wrong of ['from=x', 'from=-1', 'from=9&to=8']) expect((await send(wrong)).status).toBe(400)
+  expect((await send('', 'POST')).status).toBe(405)
   history.close()
   clock.assertIdle()
 })

@@ -44,7 +44,7 @@ export class RpcClient implements Disposable {
         bufferOf,
         (bytes) => method.response.decode(bytes),
         request,
-        (error: ServiceError | null, answer?: Res) => (error === null ? resolve(answer!) : reject(error)),
+        (error: ServiceError | null, message?: Res) => (error === null ? resolve(message!) : reject(error)),
       )
     })
   }
@@ -67,29 +67,29 @@ export class RpcClient implements Disposable {
   }
 
   /** Sends the messages on one stream, half-closes it, and returns all responses and the status. */
-  async converse<Req, Res>(
+  async exchange<Req, Res>(
     method: MethodDefinition<Req, Res>,
     messages: readonly Uint8Array[],
-  ): Promise<{ answers: Res[]; status: FailedCall }> {
+  ): Promise<{ responses: Res[]; status: FailedCall }> {
     const call = this.stream(method)
-    const answers: Res[] = []
-    call.on('data', (answer: Res) => answers.push(answer))
+    const responses: Res[] = []
+    call.on('data', (message: Res) => responses.push(message))
     const status = new Promise<StatusObject>((resolve) => call.once('status', resolve))
     for (const message of messages) call.write(message)
     call.end()
     const { code, details } = await status
-    return { answers, status: { code, details } }
+    return { responses, status: { code, details } }
   }
 
   /** Sends one BatchCommands message and returns the responses in request order. */
   async batch(requests: readonly BatchCommandsRequest_Request[]): Promise<BatchCommandsResponse_Response[]> {
     const requestIds = requests.map((_, index) => index * 3 + 7)
     const message = BatchCommandsRequest.encode(BatchCommandsRequest.create({ requests: [...requests], requestIds }))
-    const { answers, status } = await this.converse(tikvMethods.batchCommands, [message])
+    const { responses, status } = await this.exchange(tikvMethods.batchCommands, [message])
     if (status.code !== 0) throw new Error(`BatchCommands ended with ${status.code}: ${status.details}`)
     const byId = new Map<number, BatchCommandsResponse_Response>()
-    for (const answer of answers as BatchCommandsResponse[]) {
-      for (const [index, response] of answer.responses.entries()) byId.set(answer.requestIds[index]!, response)
+    for (const message of responses as BatchCommandsResponse[]) {
+      for (const [index, response] of message.responses.entries()) byId.set(message.requestIds[index]!, response)
     }
     return requestIds.map((id) => byId.get(id)!)
   }

@@ -56,12 +56,12 @@ export async function serveTestNode(
 export async function findRoute(pd: RpcClient): Promise<Route> {
   const { header } = await pd.call(pdMethods.getMembers, GetMembersRequest.create())
   const clusterId = header!.clusterId
-  const asked = RequestHeader.create({ clusterId })
+  const requestHeader = RequestHeader.create({ clusterId })
   const { region } = await pd.call(
     pdMethods.getRegion,
-    GetRegionRequest.create({ header: asked, regionKey: bytes('') }),
+    GetRegionRequest.create({ header: requestHeader, regionKey: bytes('') }),
   )
-  const { stores } = await pd.call(pdMethods.getAllStores, GetAllStoresRequest.create({ header: asked }))
+  const { stores } = await pd.call(pdMethods.getAllStores, GetAllStoresRequest.create({ header: requestHeader }))
   const context = kvrpcpb.Context.create({
     regionId: region!.id,
     regionEpoch: region!.regionEpoch,

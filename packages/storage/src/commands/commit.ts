@@ -2,7 +2,7 @@ import { checkArgument, is, type Timestamp } from '@stratakv/core'
 import { commitKey, encodeKey, InvalidTxnTsoError, MvccTxn, TxnLockNotFoundError } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
 import { type RequestContext, requestContextCheck } from '../request.ts'
-import { CommandPace } from './command-pace.ts'
+import { CommandYielder } from './command-yielder.ts'
 import { releasing, txnCommand } from './txn-command.ts'
 
 export interface CommitRequest {
@@ -24,7 +24,7 @@ const commitRequestCheck = is.object<CommitRequest>({
   commitTs: is.uint64,
 })
 
-/** Command of KvCommit: commits all keys or none. Throws InvalidTxnTsoError, CommitTsExpiredError, TxnLockNotFoundError. */
+/** Implements KvCommit: commits all keys or none. Throws InvalidTxnTsoError, CommitTsExpiredError, TxnLockNotFoundError. */
 export function commitCommand(request: CommitRequest): WriteCommand<CommitResponse> {
   checkArgument('request', request, commitRequestCheck)
   const { startTs, commitTs } = request
@@ -37,7 +37,7 @@ export function commitCommand(request: CommitRequest): WriteCommand<CommitRespon
     *decide(reader, { clock, checkSafePoint }) {
       if (commitTs <= startTs) throw new InvalidTxnTsoError(startTs, commitTs)
       const txn = new MvccTxn(startTs)
-      const pace = new CommandPace(clock)
+      const yielder = new CommandYielder(clock)
       for (const key of keys) {
         try {
           yield* commitKey(reader, txn, key, commitTs)
@@ -46,7 +46,7 @@ export function commitCommand(request: CommitRequest): WriteCommand<CommitRespon
           if (error instanceof TxnLockNotFoundError) checkSafePoint?.(startTs)
           throw error
         }
-        if (pace.isPauseDue()) yield pace.pause()
+        if (yielder.isPauseDue()) yield yielder.pause()
       }
       return releasing(txn, commitTs, { commitTs })
     },

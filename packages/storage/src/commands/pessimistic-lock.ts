@@ -1,4 +1,4 @@
-import { compareBytes, emptyBytes, is, type LockedInMemory, type LockWaitEnd, type Timestamp } from '@stratakv/core'
+import { compareBytes, emptyBytes, is, type LockWaitResult, type MemoryLockEntry, type Timestamp } from '@stratakv/core'
 import {
   acquirePessimisticLock,
   DeadlockError,
@@ -6,9 +6,9 @@ import {
   InvalidTxnRequestError,
   KeyIsLockedError,
   KeyTooLargeError,
-  type LockQuestion,
+  type LockReturnMode,
   lockFromMemory,
-  lockQuestionCheck,
+  lockReturnModeCheck,
   type MvccError,
   type MvccReader,
   MvccTxn,
@@ -20,7 +20,7 @@ import type { CommandEnv, WriteCommand } from '../command.ts'
 import { ReplyTooLargeError } from '../errors.ts'
 import { maxCommandReplyBytes } from '../reply-budget.ts'
 import { type RequestContext, requestContextCheck } from '../request.ts'
-import { CommandPace } from './command-pace.ts'
+import { CommandYielder } from './command-yielder.ts'
 import { done, txnCommand } from './txn-command.ts'
 
 /** Where locks are stored and when the client gets its response. TiKV 6.1's defaults are `true`, `true` and 1,000. */
@@ -36,7 +36,7 @@ export interface PessimisticLockOptions {
 export interface KeyToLock {
   /** Raw key. */
   readonly key: Uint8Array
-  /** The client is going to insert the key: fail if it exists. Absent: false. */
+  /** The client is going to insert the key: fail if it exists. Default: false. */
   readonly mustNotExist?: boolean
 }
 
@@ -50,8 +50,8 @@ export interface PessimisticLockRequest {
   /** The transaction has seen all commits up to this timestamp. */
   readonly forUpdateTs: Timestamp
   readonly minCommitTs?: Timestamp
-  /** Absent: `nothing`. */
-  readonly question?: LockQuestion
+  /** Default: `nothing`. */
+  readonly returns?: LockReturnMode
   /**
    * Locks only keys that have a value. Requires `returns: 'value'`, which tells the client which keys these are.
    * Default: false.
@@ -66,19 +66,19 @@ export interface PessimisticLockRequest {
 }
 
 /** The state of a key when it was locked. */
-export type LockedKeyAnswer = Pick<PessimisticLockOutcome, 'exists' | 'value'>
+export type LockedKeyResult = Pick<PessimisticLockOutcome, 'exists' | 'value'>
 
 export type PessimisticLockResult =
   /** All keys are locked. The results are in request order. */
-  | { readonly type: 'locked'; readonly answers: readonly LockedKeyAnswer[] }
+  | { readonly type: 'locked'; readonly results: readonly LockedKeyResult[] }
   /**
    * Another transaction holds a lock on one of the keys, so no lock was acquired. `wait` resolves when a retry may
    * succeed.
    */
-  | { readonly type: 'waiting'; readonly blocker: KeyIsLockedError; readonly wait: Promise<LockWaitEnd> }
+  | { readonly type: 'waiting'; readonly blocker: KeyIsLockedError; readonly wait: Promise<LockWaitResult> }
 
 /**
- * Command of KvPessimisticLock. Throws KeyIsLockedError if the client does not want to wait, WriteConflictError,
+ * Implements KvPessimisticLock. Throws KeyIsLockedError if the client does not want to wait, WriteConflictError,
  * PessimisticLockRolledBackError, AlreadyExistError, LockTypeNotMatchError, KeyTooLargeError, InvalidTxnRequestError.
  */
 export function pessimisticLockCommand(
@@ -94,22 +94,22 @@ export function pessimisticLockCommand(
     extraWriteBytes: keys.length * request.primary.length,
     *decide(reader, env, memoryLocks) {
       checkRequest(request, keys, env)
-      let decided: Decided
+      let batch: LockBatch
       try {
-        decided = yield* lockAll(reader, request, keys, env)
+        batch = yield* lockAll(reader, request, keys, env)
       } catch (error) {
         if (!(error instanceof KeyIsLockedError)) throw error
         return done([], beginWait(request, options, error, env))
       }
-      const { locks, answers } = decided
-      const locked = { type: 'locked', answers } as const
+      const { locks, results } = batch
+      const locked = { type: 'locked', results } as const
       const triesMemory = options.pipelined && options.inMemory && memoryLocks.supports.holds
       if (triesMemory && memoryLocks.acquire(locks) === 'acquired') return done([], locked)
       const txn = new MvccTxn(request.startTs)
-      const pace = new CommandPace(env.clock)
+      const yielder = new CommandYielder(env.clock)
       for (const { key, lock } of locks) {
         txn.putLock(key, lockFromMemory(lock))
-        if (pace.isPauseDue()) yield pace.pause()
+        if (yielder.isPauseDue()) yield yielder.pause()
       }
       const result = done(txn.changes, locked)
       // As in TiKV, a lock that could not be kept in memory is acknowledged only when it is applied.
@@ -122,7 +122,7 @@ export function pessimisticLockCommand(
 export function errorAfterWait(
   { startTs, primary }: PessimisticLockRequest,
   blocker: KeyIsLockedError,
-  end: LockWaitEnd,
+  end: LockWaitResult,
 ): MvccError {
   const { key, startTs: lockTs } = blocker.lockInfo
   switch (end.type) {
@@ -136,22 +136,22 @@ export function errorAfterWait(
 }
 
 function checkRequest(
-  { startTs, primary, locksOnlyIfExists, question }: PessimisticLockRequest,
+  { startTs, primary, locksOnlyIfExists, returns }: PessimisticLockRequest,
   keys: readonly Uint8Array[],
   env: CommandEnv,
 ): void {
   if (startTs === 0n) throw new InvalidTxnRequestError('a pessimistic lock requires a start version')
   // Without a primary key, the transaction's status could never be determined.
   if (primary.length === 0) throw new InvalidTxnRequestError('a pessimistic lock requires a primary key')
-  if (locksOnlyIfExists && question !== 'value') {
+  if (locksOnlyIfExists && returns !== 'value') {
     throw new InvalidTxnRequestError('LockIfExistsFailed: lock_only_if_exists requires return_values')
   }
   for (const key of keys) if (key.length > env.maxKeyBytes) throw new KeyTooLargeError(key.length, env.maxKeyBytes)
 }
 
-interface Decided {
-  readonly locks: readonly LockedInMemory[]
-  readonly answers: readonly LockedKeyAnswer[]
+interface LockBatch {
+  readonly locks: readonly MemoryLockEntry[]
+  readonly results: readonly LockedKeyResult[]
 }
 
 function* lockAll(
@@ -159,12 +159,12 @@ function* lockAll(
   request: PessimisticLockRequest,
   keys: readonly Uint8Array[],
   env: CommandEnv,
-): Steps<Decided> {
-  const properties = { ...request, minCommitTs: request.minCommitTs ?? 0n, question: request.question ?? 'nothing' }
-  const locks: LockedInMemory[] = []
-  const answers: LockedKeyAnswer[] = []
+): Steps<LockBatch> {
+  const properties = { ...request, minCommitTs: request.minCommitTs ?? 0n, returns: request.returns ?? 'nothing' }
+  const locks: MemoryLockEntry[] = []
+  const results: LockedKeyResult[] = []
   let valueBytes = 0
-  const pace = new CommandPace(env.clock)
+  const yielder = new CommandYielder(env.clock)
   for (const [index, key] of keys.entries()) {
     const { mustNotExist = false } = request.keys[index]!
     const { lock, exists, value } = yield* acquirePessimisticLock(
@@ -177,14 +177,14 @@ function* lockAll(
     if (lock !== undefined) locks.push({ key, lock })
     valueBytes += value?.length ?? 0
     if (valueBytes > maxCommandReplyBytes) throw new ReplyTooLargeError(maxCommandReplyBytes)
-    answers.push({ exists, value })
-    if (pace.isPauseDue()) yield pace.pause()
+    results.push({ exists, value })
+    if (yielder.isPauseDue()) yield yielder.pause()
   }
-  return { locks: distinct(locks), answers }
+  return { locks: distinct(locks), results }
 }
 
 /** A request may list a key twice. Both locks are then identical, so one is kept. */
-function distinct(locks: readonly LockedInMemory[]): readonly LockedInMemory[] {
+function distinct(locks: readonly MemoryLockEntry[]): readonly MemoryLockEntry[] {
   if (locks.length < 2) return locks
   const sorted = [...locks].sort((left, right) => compareBytes(left.key, right.key))
   return sorted.filter(({ key }, at) => at === 0 || compareBytes(key, sorted[at - 1]!.key) !== 0)
@@ -234,7 +234,7 @@ export const pessimisticLockRequestCheck = is.object<PessimisticLockRequest>({
   lockTtlMs: is.anyNumber,
   forUpdateTs: is.uint64,
   minCommitTs: is.optional(is.uint64),
-  question: is.optional(lockQuestionCheck),
+  returns: is.optional(lockReturnModeCheck),
   locksOnlyIfExists: is.optional(is.boolean),
   isFirstLock: is.optional(is.boolean),
   waitTimeoutMs: is.optional(is.anyNumber),

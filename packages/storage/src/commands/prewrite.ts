@@ -39,16 +39,16 @@ import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import type { KeyGuard } from '../concurrency-manager.ts'
 import { lockInfoBytes, maxCommandReplyBytes } from '../reply-budget.ts'
 import { type RequestContext, requestContextCheck } from '../request.ts'
-import { CommandPace } from './command-pace.ts'
+import { CommandYielder } from './command-yielder.ts'
 import { txnCommand } from './txn-command.ts'
 
 export interface Mutation {
   readonly kind: MutationKind
   /** Raw key. */
   readonly key: Uint8Array
-  /** New value for a put or an insert. Absent: empty. */
+  /** New value for a put or an insert. Default: empty. */
   readonly value?: Uint8Array
-  /** Absent: `none`. */
+  /** Default: `none`. */
   readonly assertion?: MutationAssertion
   /**
    * True if the transaction holds a pessimistic lock on the key. Default: false. The protocol sends these flags as a
@@ -56,7 +56,7 @@ export interface Mutation {
    * keys without a pessimistic lock.
    */
   readonly isPessimisticLock?: boolean
-  /** In a pessimistic transaction: the key is not locked, and is checked as in an optimistic one (DO_CONSTRAINT_CHECK). Absent: false. */
+  /** In a pessimistic transaction: the key is not locked, and is checked as in an optimistic one (DO_CONSTRAINT_CHECK). Default: false. */
   readonly checksConstraints?: boolean | undefined
   /**
    * A pessimistic lock with a different for_update_ts is treated as lost (PrewriteRequest.for_update_ts_constraints).
@@ -74,14 +74,14 @@ export interface PrewriteRequest {
   readonly lockTtlMs: number
   /** Number of keys in the whole transaction; 0 or omitted if unknown. */
   readonly txnSize?: number
-  /** Smallest timestamp at which the client will commit; 0 or absent: no limit. */
+  /** Smallest timestamp at which the client will commit; 0 or omitted: no limit. */
   readonly minCommitTs?: Timestamp
-  /** 0 or absent: an optimistic transaction. */
+  /** 0 or omitted: an optimistic transaction. */
   readonly forUpdateTs?: Timestamp
   readonly skipConstraintCheck?: boolean
   /** Context.is_retry_request. */
   readonly isRetryRequest?: boolean
-  /** Absent: `off`. */
+  /** Default: `off`. */
   readonly assertionLevel?: AssertionLevel
   /**
    * Set if the client requests async commit. The raw keys of the secondaries are stored in the primary lock; the list
@@ -138,7 +138,7 @@ const prewriteRequestCheck = is.object<PrewriteRequest>({
 })
 
 /**
- * Command of KvPrewrite, for optimistic and pessimistic transactions. Locks of other transactions are part of the
+ * Implements KvPrewrite, for optimistic and pessimistic transactions. Locks of other transactions are part of the
  * response; every other failure is thrown: WriteConflictError, AlreadyExistError, PessimisticLockNotFoundError,
  * LockTypeNotMatchError, AssertionFailedError, KeyTooLargeError, InvalidTxnRequestError. If the client requests async
  * or one-phase commit and `max_ts` is not synced, throws MaxTimestampNotSyncedError.
@@ -205,7 +205,7 @@ class Prewriter implements CommitTimestamps {
   private readonly guardHashes = new Set<number>()
   private secondaries: readonly Uint8Array[] | undefined
   private triesOnePhase: boolean
-  /** Greatest `minCommitTs` of the keys so far; 0 after the request has fallen back to two phases. */
+  /** Highest `minCommitTs` of the keys so far; 0 after the request has fallen back to two phases. */
   private minCommitTs: Timestamp = 0n
   /**
    * Keys that were locked before a fallback keep their `minCommitTs`, which the client never learns. PD must reach it before they are written:
@@ -223,17 +223,19 @@ class Prewriter implements CommitTimestamps {
   }
 
   *decide(reader: MvccReader): Steps<WriteResult<PrewriteResponse>> {
-    // ResolveLock rejects start_ts 0, so nobody could remove the locks.
-    if (this.request.startTs === 0n) throw new InvalidTxnRequestError('a prewrite needs a start version')
+    // ResolveLock rejects start_ts 0, so the locks could never be removed.
+    if (this.request.startTs === 0n) throw new InvalidTxnRequestError('a prewrite requires a start version')
     if (ownCommitTs(this.request) > maxTimestamp) {
-      throw new InvalidTxnRequestError('start_version and for_update_ts must leave room for a commit timestamp')
+      throw new InvalidTxnRequestError(
+        'start_version and for_update_ts are too large: no commit timestamp can be above them',
+      )
     }
     for (const { key } of this.mutations) {
       if (key.length > this.env.maxKeyBytes) throw new KeyTooLargeError(key.length, this.env.maxKeyBytes)
     }
     // After an idle period the limit is out of date. Updating it is cheaper than falling back to two phases.
-    const isOffered = this.triesOnePhase || this.secondaries !== undefined
-    if (isOffered && this.maxTs() >= this.maxCommitTs()) yield* wait(this.env.concurrency.bound.refresh())
+    const isRequested = this.triesOnePhase || this.secondaries !== undefined
+    if (isRequested && this.maxTs() >= this.maxCommitTs()) yield* wait(this.env.concurrency.bound.refresh())
     this.checkMaxTsSynced()
     // Below the safe point, the record of a conflicting write or of this transaction's rollback may be gone.
     this.env.checkSafePoint?.(this.request.startTs)
@@ -270,12 +272,12 @@ class Prewriter implements CommitTimestamps {
     const locked: KeyIsLockedError[] = []
     let lockedBytes = 0
     let failedAssertion: AssertionFailedError | undefined
-    const pace = new CommandPace(this.env.clock)
+    const yielder = new CommandYielder(this.env.clock)
     for (const [index, mutation] of this.mutations.entries()) {
       try {
         yield* this.prewriteOne(reader, this.properties(mode), mutation, this.request.mutations[index]!.key)
       } catch (error) {
-        if (needsFateCheck(error, this.request.startTs)) {
+        if (needsCommitRecordCheck(error, this.request.startTs)) {
           const record = yield* reader.commitRecordSteps(mutation.key, this.request.startTs)
           // This prewrite is stale: its transaction is already committed, and the conflict is with a later write.
           if (record.type === 'record' && record.write.kind !== 'rollback') return this.committed(record.commitTs)
@@ -289,7 +291,7 @@ class Prewriter implements CommitTimestamps {
         else if (error instanceof CommitTsTooLargeError) this.fallBack()
         else throw error
       }
-      if (pace.isPauseDue()) yield pace.pause()
+      if (yielder.isPauseDue()) yield yielder.pause()
     }
     if (failedAssertion !== undefined && locked.length === 0) throw failedAssertion
     if (locked.length > 0) return this.nothingWritten({ locked, minCommitTs: 0n, onePhaseCommitTs: 0n })
@@ -336,8 +338,8 @@ class Prewriter implements CommitTimestamps {
   /** Above this timestamp the transaction falls back to two phases: the client's limit, or the store's if that is lower. */
   private maxCommitTs(): Timestamp {
     const { maxCommitTs = 0n } = this.request
-    const ofStore = later(ownCommitTs(this.request), this.env.concurrency.bound.limit)
-    return maxCommitTs !== 0n && maxCommitTs < ofStore ? maxCommitTs : ofStore
+    const storeLimit = later(ownCommitTs(this.request), this.env.concurrency.bound.limit)
+    return maxCommitTs !== 0n && maxCommitTs < storeLimit ? maxCommitTs : storeLimit
   }
 
   private prewritten(): WriteResult<PrewriteResponse> {
@@ -405,7 +407,7 @@ class Prewriter implements CommitTimestamps {
 }
 
 /** True for errors that a late prewrite may get because its own transaction is already committed. */
-function needsFateCheck(error: unknown, startTs: Timestamp): boolean {
+function needsCommitRecordCheck(error: unknown, startTs: Timestamp): boolean {
   if (error instanceof WriteConflictError) return error.conflictCommitTs > startTs
   return (
     error instanceof PessimisticLockNotFoundError ||

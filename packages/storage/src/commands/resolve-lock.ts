@@ -10,7 +10,7 @@ import {
 } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
 import { type RequestContext, requestContextCheck } from '../request.ts'
-import { CommandPace } from './command-pace.ts'
+import { CommandYielder } from './command-yielder.ts'
 import { lockSweepCommand } from './lock-sweep.ts'
 import { releasing, txnCommand } from './txn-command.ts'
 
@@ -31,7 +31,7 @@ const resolveLockLiteRequestCheck = is.object<ResolveLockLiteRequest>({
   commitTs: is.uint64,
 })
 
-/** Command of KvResolveLock for given keys. Throws the errors of commit and rollback, and then nothing is written. */
+/** Implements KvResolveLock for given keys. Throws the errors of commit and rollback, and then nothing is written. */
 export function resolveLockLiteCommand(request: ResolveLockLiteRequest): WriteCommand<void> {
   checkArgument('request', request, resolveLockLiteRequestCheck)
   const { startTs, commitTs } = request
@@ -46,11 +46,11 @@ export function resolveLockLiteCommand(request: ResolveLockLiteRequest): WriteCo
       if (startTs === 0n) throw new InvalidTxnRequestError('resolve lock requires a start version')
       if (commitTs !== 0n && commitTs <= startTs) throw new InvalidTxnTsoError(startTs, commitTs)
       const txn = new MvccTxn(startTs)
-      const pace = new CommandPace(clock)
+      const yielder = new CommandYielder(clock)
       for (const key of keys) {
         if (commitTs === 0n) yield* cleanupKey(reader, txn, key, 0n, 'collapsible')
         else yield* commitKey(reader, txn, key, commitTs)
-        if (pace.isPauseDue()) yield pace.pause()
+        if (yielder.isPauseDue()) yield yielder.pause()
       }
       return releasing(txn, commitTs, undefined)
     },
@@ -64,7 +64,7 @@ export interface ResolveLockRequest {
 }
 
 /**
- * Command of KvResolveLock for all locks of some transactions in the region. Throws the errors of commit and rollback; locks that were
+ * Implements KvResolveLock for all locks of some transactions in the region. Throws the errors of commit and rollback; locks that were
  * resolved in earlier rounds stay resolved.
  */
 export function resolveLockCommand(request: ResolveLockRequest): WriteCommand<void> {

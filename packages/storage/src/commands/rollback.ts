@@ -2,7 +2,7 @@ import { checkArgument, is, type Timestamp } from '@stratakv/core'
 import { CommittedError, cleanupKey, encodeKey, MvccTxn, rollbackPessimisticLock } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
 import { type RequestContext, requestContextCheck } from '../request.ts'
-import { CommandPace } from './command-pace.ts'
+import { CommandYielder } from './command-yielder.ts'
 import { lockSweepCommand } from './lock-sweep.ts'
 import { done, releasing, txnCommand } from './txn-command.ts'
 
@@ -45,10 +45,10 @@ export function batchRollbackCommand(request: BatchRollbackRequest): WriteComman
     keys,
     *decide(reader, { clock }) {
       const txn = new MvccTxn(request.startTs)
-      const pace = new CommandPace(clock)
+      const yielder = new CommandYielder(clock)
       for (const key of keys) {
         yield* cleanupKey(reader, txn, key, 0n, 'collapsible')
-        if (pace.isPauseDue()) yield pace.pause()
+        if (yielder.isPauseDue()) yield yielder.pause()
       }
       return releasing(txn, 0n, undefined)
     },
@@ -120,10 +120,10 @@ export function pessimisticRollbackCommand(request: PessimisticRollbackRequest):
     keys,
     *decide(reader, { clock }) {
       const txn = new MvccTxn(request.startTs)
-      const pace = new CommandPace(clock)
+      const yielder = new CommandYielder(clock)
       for (const key of keys) {
         yield* rollbackPessimisticLock(reader, txn, key, request.forUpdateTs)
-        if (pace.isPauseDue()) yield pace.pause()
+        if (yielder.isPauseDue()) yield yielder.pause()
       }
       return releasing(txn, 0n, undefined)
     },

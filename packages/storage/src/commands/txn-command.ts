@@ -13,7 +13,7 @@ export interface TxnCommandParts<R> {
   /** Estimated size of what is written besides the keys, such as values and primaries: see {@link WriteCommand.writeBytes}. */
   readonly extraWriteBytes?: number
   readonly purpose: WritePurpose
-  /** Absent: false. */
+  /** Default: false. */
   readonly isHighPriority?: boolean
   /** Decides what to write. `locks` are the region's in-memory pessimistic locks, which `reader` sees too. */
   readonly decide: (reader: MvccReader, env: CommandEnv, locks: MemoryLocks) => Steps<WriteResult<R>>

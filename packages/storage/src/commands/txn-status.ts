@@ -13,7 +13,7 @@ import type { WriteCommand } from '../command.ts'
 import { ReplyTooLargeError } from '../errors.ts'
 import { lockInfoBytes, maxCommandReplyBytes } from '../reply-budget.ts'
 import { type RequestContext, requestContextCheck } from '../request.ts'
-import { CommandPace } from './command-pace.ts'
+import { CommandYielder } from './command-yielder.ts'
 import { done, releasing, txnCommand } from './txn-command.ts'
 
 export interface CheckTxnStatusRequest {
@@ -28,7 +28,7 @@ export interface CheckTxnStatusRequest {
   readonly rollbackIfNotExist: boolean
   readonly forceSyncCommit: boolean
   readonly resolvingPessimisticLock: boolean
-  /** Check that the lock on the key is a primary lock, and throw PrimaryMismatchError otherwise. Absent: false. */
+  /** Check that the lock on the key is a primary lock, and throw PrimaryMismatchError otherwise. Default: false. */
   readonly verifyIsPrimary?: boolean
 }
 
@@ -55,7 +55,7 @@ const txnHeartbeatRequestCheck = is.object<TxnHeartbeatRequest>({
   adviseLockTtlMs: is.anyNumber,
 })
 
-/** Command of KvCheckTxnStatus. Throws TxnNotFoundError if there is no trace of the transaction and `rollbackIfNotExist` is false. */
+/** Implements KvCheckTxnStatus. Throws TxnNotFoundError if there is no trace of the transaction and `rollbackIfNotExist` is false. */
 export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteCommand<TxnStatus> {
   checkArgument('request', request, checkTxnStatusRequestCheck)
   const key = encodeKey(request.primary)
@@ -75,9 +75,9 @@ export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteComm
       const mayPush = callerStartTs !== 0n && callerStartTs !== maxTimestamp
       if (mayPush && isAhead()) yield* wait(bound.refresh())
       // A reader in the future waits for the lock. If it pushed `minCommitTs` there, the transaction could not commit.
-      const question = mayPush && isAhead() ? { ...request, callerStartTs: 0n } : request
+      const effectiveRequest = mayPush && isAhead() ? { ...request, callerStartTs: 0n } : request
       const txn = new MvccTxn(lockTs)
-      const status = yield* checkTxnStatus(reader, txn, key, question)
+      const status = yield* checkTxnStatus(reader, txn, key, effectiveRequest)
       return releasing(txn, 0n, status)
     },
   })
@@ -96,7 +96,7 @@ export type CheckSecondaryLocksResponse =
   | { readonly type: 'committed'; readonly commitTs: Timestamp }
   | { readonly type: 'rolled-back' }
 
-/** Command of KvCheckSecondaryLocks. */
+/** Implements KvCheckSecondaryLocks. */
 export function checkSecondaryLocksCommand(
   request: CheckSecondaryLocksRequest,
 ): WriteCommand<CheckSecondaryLocksResponse> {
@@ -112,14 +112,14 @@ export function checkSecondaryLocksCommand(
       const txn = new MvccTxn(request.startTs)
       const locks: LockInfo[] = []
       let lockBytes = 0
-      const pace = new CommandPace(env.clock)
+      const yielder = new CommandYielder(env.clock)
       for (const key of keys) {
         const status = yield* checkSecondaryLock(reader, txn, key)
         if (status.type !== 'locked') return releasing(txn, 0n, status)
         lockBytes += lockInfoBytes(status.lock)
         if (lockBytes > maxCommandReplyBytes) throw new ReplyTooLargeError(maxCommandReplyBytes)
         locks.push(status.lock)
-        if (pace.isPauseDue()) yield pace.pause()
+        if (yielder.isPauseDue()) yield yielder.pause()
       }
       return done(txn.changes, { type: 'locked', locks })
     },
@@ -139,7 +139,7 @@ export interface TxnHeartbeatResponse {
   readonly lockTtlMs: number
 }
 
-/** Command of KvTxnHeartBeat. Throws TxnNotFoundError when the lock is gone. */
+/** Implements KvTxnHeartBeat. Throws TxnNotFoundError when the lock is gone. */
 export function txnHeartbeatCommand(request: TxnHeartbeatRequest): WriteCommand<TxnHeartbeatResponse> {
   checkArgument('request', request, txnHeartbeatRequestCheck)
   const key = encodeKey(request.primary)

@@ -84,10 +84,10 @@ export class GarbageCollector {
     try {
       const { keys, next } = await this.#find(kind, region, from, until)
       const deletedCount = await this.#remove(kind, region, keys)
-      return { next: next ?? restBehind(until, end), deletedCount }
+      return { next: next ?? resumeKey(until, end), deletedCount }
     } catch (error) {
-      if (!isElsewhere(error)) throw error
-      return { next: restBehind(until, end), deletedCount: 0 }
+      if (!isLeadershipLost(error)) throw error
+      return { next: resumeKey(until, end), deletedCount: 0 }
     }
   }
 
@@ -125,7 +125,7 @@ export class GarbageCollector {
 }
 
 /** The key at which to resume once everything below `done` is collected; `undefined` at the end of the range. */
-function restBehind(done: Uint8Array, end: Uint8Array): Uint8Array | undefined {
+function resumeKey(done: Uint8Array, end: Uint8Array): Uint8Array | undefined {
   return done.length === 0 || !isBefore(done, end) ? undefined : done
 }
 
@@ -135,7 +135,7 @@ export function isBefore(key: Uint8Array, end: Uint8Array): boolean {
 }
 
 /** True when this store no longer leads the region, so that another store has to collect its garbage. */
-function isElsewhere(error: unknown): boolean {
+function isLeadershipLost(error: unknown): boolean {
   return error instanceof NotLeaderError || error instanceof RegionNotFoundError || error instanceof StaleCommandError
 }
 

@@ -29,7 +29,7 @@ export class GcSweep {
   }
 
   /** The encoded range that remains in this pass. An empty end is unbounded. */
-  get rest(): { readonly start: Uint8Array; readonly end: Uint8Array } {
+  get remaining(): { readonly start: Uint8Array; readonly end: Uint8Array } {
     return { start: this.#position, end: this.#end }
   }
 
@@ -46,7 +46,7 @@ export class GcSweep {
   }
 
   /** Call this when all keys of `remaining` are done. */
-  finishLeg(): void {
+  finishPass(): void {
     if (this.#rewindEnd === undefined) {
       this.#isDone = true
       return

@@ -32,7 +32,12 @@ export interface GcWorkerDeps extends GarbageCollectorDeps {
 
 export type GcEvent =
   | { readonly type: 'begun'; readonly safePoint: Timestamp }
-  | { readonly type: 'finished'; readonly safePoint: Timestamp; readonly deletedCount: number; readonly tookMs: number }
+  | {
+      readonly type: 'finished'
+      readonly safePoint: Timestamp
+      readonly deletedCount: number
+      readonly durationMs: number
+    }
   /** GC stopped because of an error. It resumes at the next poll. */
   | { readonly type: 'interrupted'; readonly safePoint: Timestamp; readonly error: unknown }
   | { readonly type: 'safe-point-unknown'; readonly error: unknown }
@@ -102,7 +107,10 @@ export class GcWorker {
     this.#deps = deps
     this.#options = options
     const { telemetry } = deps
-    this.#safePoint = telemetry.gauge({ name: 'tikv_gcworker_autogc_safe_point', help: 'Safe point of the last GC round' })
+    this.#safePoint = telemetry.gauge({
+      name: 'tikv_gcworker_autogc_safe_point',
+      help: 'Safe point of the last GC round',
+    })
     this.#state = telemetry.gauge({
       name: 'tikv_gcworker_autogc_status',
       help: '1 for the current state of the GC worker',
@@ -115,7 +123,7 @@ export class GcWorker {
   start(): void {
     assert(!this.#isStarted, 'GC worker started twice')
     this.#isStarted = true
-    this.#showState('idle')
+    this.#reportState('idle')
     this.#poll()
   }
 
@@ -130,13 +138,13 @@ export class GcWorker {
   }
 
   #poll(): void {
-    void this.#look().then(() => {
+    void this.#checkSafePoint().then(() => {
       if (!this.#stop.signal.aborted)
         this.#timer = this.#deps.clock.after(this.#options.pollIntervalMs, () => this.#poll())
     })
   }
 
-  async #look(): Promise<void> {
+  async #checkSafePoint(): Promise<void> {
     const known = this.#seen
     try {
       const safePoint = await this.#deps.placementDriver.gcSafePoint()
@@ -165,7 +173,7 @@ export class GcWorker {
     const { clock, onEvent } = this.#deps
     const startedAt = clock.now()
     let deletedCount = 0
-    this.#showState('working')
+    this.#reportState('working')
     onEvent({ type: 'begun', safePoint: sweep.safePoint })
     try {
       while (!sweep.isDone) {
@@ -175,12 +183,12 @@ export class GcWorker {
       }
       this.#sweep = undefined
       this.#safePoint.set(Number(sweep.safePoint))
-      onEvent({ type: 'finished', safePoint: sweep.safePoint, deletedCount, tookMs: clock.now() - startedAt })
+      onEvent({ type: 'finished', safePoint: sweep.safePoint, deletedCount, durationMs: clock.now() - startedAt })
     } catch (error) {
       if (!this.#stop.signal.aborted) onEvent({ type: 'interrupted', safePoint: sweep.safePoint, error })
     } finally {
       this.#sweeping = undefined
-      this.#showState('idle')
+      this.#reportState('idle')
     }
   }
 
@@ -189,13 +197,13 @@ export class GcWorker {
    * removed.
    */
   async #step(sweep: GcSweep): Promise<number> {
-    const { start, end } = sweep.rest
+    const { start, end } = sweep.remaining
     const { kind, limit } = this.#garbageAt(start, sweep.safePoint)
     const isLimited = limit.length > 0 && isBefore(limit, end)
     const { next, deletedCount } = await this.#collector.collect(kind, start, isLimited ? limit : end)
     if (next !== undefined) sweep.moveTo(next)
     else if (isLimited) sweep.moveTo(limit)
-    else sweep.finishLeg()
+    else sweep.finishPass()
     return deletedCount
   }
 
@@ -211,7 +219,7 @@ export class GcWorker {
       : { kind: rawGarbage(apiVersion, clock, safePoint), limit: range.end }
   }
 
-  #showState(state: 'idle' | 'working'): void {
+  #reportState(state: 'idle' | 'working'): void {
     for (const each of ['idle', 'working']) this.#state.set(each === state ? 1 : 0, each)
   }
 }

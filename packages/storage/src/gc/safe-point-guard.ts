@@ -48,7 +48,7 @@ export class SafePointGuard {
     if (!this.#isClosed) this.#timer = this.#deps.clock.after(maxSafePointAgeMs / 2, () => void this.start())
   }
 
-  /** Reads the safe point from PD and enforces it from now on. @throws the errors of the placement driver */
+  /** Reads the safe point from PD and enforces it from now on. @throws the errors of PD */
   async gcSafePoint(): Promise<Timestamp> {
     const requestedAt = this.#deps.clock.now()
     const safePoint = await this.#deps.placementDriver.gcSafePoint()

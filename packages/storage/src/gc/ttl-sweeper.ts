@@ -19,7 +19,7 @@ export interface TtlSweeperDeps extends GarbageCollectorDeps {
 }
 
 export type TtlSweepEvent =
-  | { readonly type: 'finished'; readonly deletedCount: number; readonly tookMs: number }
+  | { readonly type: 'finished'; readonly deletedCount: number; readonly durationMs: number }
   /** The sweep stopped because of an error. The next one restarts from the first key. */
   | { readonly type: 'interrupted'; readonly error: unknown }
 
@@ -55,7 +55,10 @@ export class TtlSweeper {
   constructor(deps: TtlSweeperDeps, intervalMs: number) {
     checkArgument('deps', deps, ttlSweeperDepsCheck)
     checkArgument('intervalMs', intervalMs, is.anyNumber)
-    assert(deps.apiVersion.hasTtl && deps.apiVersion.rawVersions === undefined, 'the API version must support TTLs and not version raw keys')
+    assert(
+      deps.apiVersion.hasTtl && deps.apiVersion.rawVersions === undefined,
+      'the API version must support TTLs and not version raw keys',
+    )
     this.#deps = deps
     this.#intervalMs = intervalMs
     this.#expired = deps.telemetry.counter({
@@ -109,7 +112,7 @@ export class TtlSweeper {
           from = batch.next
         }
       }
-      onEvent({ type: 'finished', deletedCount, tookMs: clock.now() - startedAt })
+      onEvent({ type: 'finished', deletedCount, durationMs: clock.now() - startedAt })
     } catch (error) {
       if (!this.#stop.signal.aborted) onEvent({ type: 'interrupted', error })
     }

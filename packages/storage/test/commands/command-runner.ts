@@ -19,7 +19,7 @@ import { type ConcurrencyManager, createConcurrencyManager } from '../../src/con
 import type { RequestContext } from '../../src/request.ts'
 import { bytes, type MemoryKv, memoryKv, text } from '../memory-kv.ts'
 
-export const kv: KvContext = { regionId: 1 }
+const kv: KvContext = { regionId: 1 }
 export const context: RequestContext = { kv }
 export const key = (name: string): Uint8Array => encodeKey(bytes(name))
 /** The first timestamp of this millisecond. */

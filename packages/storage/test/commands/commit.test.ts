@@ -45,7 +45,7 @@ describe('commit', () => {
     await expect(commit(runner, 5n, 5n, ['a'])).rejects.toBeInstanceOf(InvalidTxnTsoError)
   })
 
-  it('refuses keys of another region', async () => {
+  it('rejects keys of another region', async () => {
     const runner = new CommandRunner([{ ...wholeRegion, endKey: key('b') }])
     await expect(commit(runner, 5n, 9n, ['b'])).rejects.toBeInstanceOf(KeyNotInRegionError)
   })

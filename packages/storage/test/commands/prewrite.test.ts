@@ -74,7 +74,7 @@ describe('prewrite', () => {
     await expect(prewrite(runner, 7n, [wrong, put('c')], strict)).rejects.toBeInstanceOf(WriteConflictError)
   })
 
-  it('refuses keys that are too long in their encoded form', async () => {
+  it('rejects keys that are too long in their encoded form', async () => {
     const runner = new CommandRunner()
     runner.maxKeyBytes = 18
     await prewrite(runner, 5n, [put('x'.repeat(15))])
@@ -83,7 +83,7 @@ describe('prewrite', () => {
     await expect(prewrite(runner, 5n, [put('x'.repeat(16))])).rejects.toBeInstanceOf(KeyTooLargeError)
   })
 
-  it('refuses keys of another region', async () => {
+  it('rejects keys of another region', async () => {
     const runner = new CommandRunner([{ ...wholeRegion, startKey: key('b'), endKey: key('d') }])
     await prewrite(runner, 5n, [put('b'), put('c')])
     await expect(prewrite(runner, 5n, [put('c'), put('d')])).rejects.toBeInstanceOf(KeyNotInRegionError)

@@ -12,7 +12,7 @@ import { at, CommandRunner, context } from './command-runner.ts'
 
 const startTs = at(100)
 
-const check = (runner: CommandRunner, question: Partial<CheckTxnStatusRequest> = {}) =>
+const check = (runner: CommandRunner, overrides: Partial<CheckTxnStatusRequest> = {}) =>
   runner.run(
     checkTxnStatusCommand({
       context,
@@ -23,7 +23,7 @@ const check = (runner: CommandRunner, question: Partial<CheckTxnStatusRequest> =
       rollbackIfNotExist: false,
       forceSyncCommit: false,
       resolvingPessimisticLock: false,
-      ...question,
+      ...overrides,
     }),
   )
 
@@ -38,7 +38,7 @@ describe('check txn status, row by row', () => {
     [
       row: string,
       lock: Partial<Lock> | undefined,
-      question: Partial<CheckTxnStatusRequest>,
+      overrides: Partial<CheckTxnStatusRequest>,
       status: object,
       history: string[],
       lockStays: boolean,
@@ -119,10 +119,10 @@ describe('check txn status, row by row', () => {
       [],
       false,
     ],
-  ])('%s', async (_row, lock, question, status, history, lockStays) => {
+  ])('%s', async (_row, lock, overrides, status, history, lockStays) => {
     const runner = new CommandRunner()
     if (lock !== undefined) await runner.placeLock('p', { startTs, ...lock })
-    expect(await check(runner, question)).toMatchObject(status)
+    expect(await check(runner, overrides)).toMatchObject(status)
     expect(await runner.history('p')).toEqual(history)
     expect(runner.lock('p') !== undefined).toBe(lockStays)
   })

@@ -1,4 +1,4 @@
-import { below, compareBytes } from '@stratakv/core'
+import { compareBytes, randomBelow } from '@stratakv/core'
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { GcSweep } from '../../src/gc/gc-sweep.ts'
@@ -8,25 +8,25 @@ const seeds = Array.from({ length: 100 }, (_, index) => 40 + index)
 describe('a pass over all keys', () => {
   it.each(seeds)('visits each key at the highest safe point, whenever that advances, seed %i', (seed) => {
     const random = seededRandom(seed)
-    const keys = Array.from({ length: 1 + below(random, 12) }, (_, index) => Uint8Array.of(index + 1))
+    const keys = Array.from({ length: 1 + randomBelow(random, 12) }, (_, index) => Uint8Array.of(index + 1))
     const sweep = new GcSweep(1n)
     const doneAt = new Map<Uint8Array, bigint>()
     let visitCount = 0
     let raiseCount = 0
     while (!sweep.isDone) {
-      if (below(random, 8) === 0 && raiseCount < 5) {
+      if (randomBelow(random, 8) === 0 && raiseCount < 5) {
         raiseCount++
         sweep.raise(sweep.safePoint + 1n)
       }
-      const { start, end } = sweep.rest
+      const { start, end } = sweep.remaining
       const inside = keys.filter(
         (key) => compareBytes(key, start) >= 0 && (end.length === 0 || compareBytes(key, end) < 0),
       )
-      const batch = inside.slice(0, 1 + below(random, 3))
+      const batch = inside.slice(0, 1 + randomBelow(random, 3))
       for (const key of batch) doneAt.set(key, sweep.safePoint)
       visitCount += batch.length
       const next = inside[batch.length]
-      if (next === undefined) sweep.finishLeg()
+      if (next === undefined) sweep.finishPass()
       else sweep.moveTo(next)
     }
     expect(keys.map((key) => doneAt.get(key))).toEqual(keys.map(() => sweep.safePoint))

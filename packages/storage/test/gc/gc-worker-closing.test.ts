@@ -5,7 +5,7 @@ import { type GcEvent, GcWorker } from '../../src/gc/gc-worker.ts'
 import { memoryKv, wholeRegion } from '../memory-kv.ts'
 import { storageOn } from '../storage-fixture.ts'
 
-// Found by the simulator: a store that was cut off from the placement driver took six seconds to close.
+// Found by the simulator: a store that was cut off from PD took six seconds to close.
 it('closes while PD is unresponsive', async () => {
   const clock = simulatedClock()
   const events: GcEvent[] = []

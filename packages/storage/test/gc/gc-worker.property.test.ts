@@ -1,14 +1,14 @@
-import { below, type Kv, noTelemetry, type Timestamp } from '@stratakv/core'
+import { type Kv, noTelemetry, randomBelow, type Timestamp } from '@stratakv/core'
 import { encodeKey, keyHistory } from '@stratakv/mvcc'
 import { type SeededRandom, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { defaultGcWorkerOptions, type GcEvent, GcWorker } from '../../src/gc/gc-worker.ts'
 import type { Storage } from '../../src/storage.ts'
+import { withRandomDelays } from '../delayed-kv.ts'
 import { checkHistories } from '../history-checker.ts'
 import { bytes, type MemoryKv, memoryKv, text, wholeRegion } from '../memory-kv.ts'
 import { type CommitMode, context, PercolatorClient, TestOracle, type TxnTrace } from '../percolator-client.ts'
 import { storageOn } from '../storage-fixture.ts'
-import { tardy } from '../tardy-kv.ts'
 
 const keys = Array.from({ length: 9 }, (_, index) => `key ${index}`)
 const modes: readonly CommitMode[] = ['two-phase', 'async', 'one-phase']
@@ -56,16 +56,16 @@ class CollectingStore {
 }
 
 /** A Kv that crashes after some writes. The last write may or may not be applied. */
-function dyingKv(kv: Kv, writeCount: number, lastIsDone: boolean): Kv {
+function crashingKv(kv: Kv, writeCount: number, lastIsDone: boolean): Kv {
   let left = writeCount
   return {
-    snapshot: (asked) => kv.snapshot(asked),
-    async write(asked, changes) {
+    snapshot: (requested) => kv.snapshot(requested),
+    async write(requested, changes) {
       if (--left < 0) {
-        if (left === -1 && lastIsDone) await kv.write(asked, changes)
+        if (left === -1 && lastIsDone) await kv.write(requested, changes)
         throw new Error('simulated power loss')
       }
-      await kv.write(asked, changes)
+      await kv.write(requested, changes)
     },
   }
 }
@@ -73,9 +73,9 @@ function dyingKv(kv: Kv, writeCount: number, lastIsDone: boolean): Kv {
 async function run(client: PercolatorClient, random: SeededRandom, count: number): Promise<TxnTrace[]> {
   const traces: TxnTrace[] = []
   for (let index = 0; index < count; index++) {
-    const touched = keys.filter(() => below(random, 3) === 0)
-    const long = below(random, 3) === 0 ? '.'.repeat(300) : ''
-    const mode = modes[below(random, modes.length)]!
+    const touched = keys.filter(() => randomBelow(random, 3) === 0)
+    const long = randomBelow(random, 3) === 0 ? '.'.repeat(300) : ''
+    const mode = modes[randomBelow(random, modes.length)]!
     traces.push(await client.transact(touched, (startTs) => `by ${startTs}${long}`, mode, true))
   }
   return traces
@@ -83,8 +83,8 @@ async function run(client: PercolatorClient, random: SeededRandom, count: number
 
 /** Random transactions from several clients, some of which crash. */
 async function fill(storage: Storage, oracle: TestOracle, random: SeededRandom): Promise<TxnTrace[]> {
-  const dice = Array.from({ length: 5 }, (_, index) => random.fork(`client ${index}`))
-  const traces = await Promise.all(dice.map((each) => run(new PercolatorClient(storage, oracle, each), each, 8)))
+  const rng = Array.from({ length: 5 }, (_, index) => random.fork(`client ${index}`))
+  const traces = await Promise.all(rng.map((each) => run(new PercolatorClient(storage, oracle, each), each, 8)))
   return traces.flat()
 }
 
@@ -151,7 +151,7 @@ describe('garbage collection', () => {
     const random = seededRandom(seed)
     const oracle = new TestOracle()
     const kv = memoryKv()
-    const store = new CollectingStore(tardy(kv, random.fork('kv')), oracle)
+    const store = new CollectingStore(withRandomDelays(kv, random.fork('kv')), oracle)
     for (let round = 0; round < 3; round++) {
       await fill(store.storage, oracle, random.fork(`before ${round}`))
       const safePoint = await resolveLocksBefore(store.storage, oracle, random.fork(`cleaner ${round}`))
@@ -173,7 +173,7 @@ describe('garbage collection', () => {
     const random = seededRandom(seed)
     const oracle = new TestOracle()
     const kv = memoryKv()
-    const store = new CollectingStore(tardy(kv, random.fork('kv')), oracle)
+    const store = new CollectingStore(withRandomDelays(kv, random.fork('kv')), oracle)
     await fill(store.storage, oracle, random.fork('first'))
     for (let round = 0; round < 3; round++) {
       const safePoint = await resolveLocksBefore(store.storage, oracle, random.fork(`cleaner ${round}`))
@@ -199,7 +199,7 @@ describe('garbage collection', () => {
     let deathCount = 0
     for (let lives = true; lives; ) {
       // Each worker gets one write further, or does not quite finish it.
-      const store = new CollectingStore(dyingKv(kv, 1, below(random, 2) === 0), oracle)
+      const store = new CollectingStore(crashingKv(kv, 1, randomBelow(random, 2) === 0), oracle)
       await store.collect(safePoint)
       const end = store.events.at(-1)!.type
       await store.close()

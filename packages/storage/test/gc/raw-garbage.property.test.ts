@@ -1,4 +1,4 @@
-import { below, noTelemetry, type Telemetry, type Timestamp } from '@stratakv/core'
+import { noTelemetry, randomBelow, type Telemetry, type Timestamp } from '@stratakv/core'
 import { decodeKey, splitTs } from '@stratakv/mvcc'
 import { type SeededRandom, seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -44,17 +44,17 @@ function readAt(versions: readonly StoredVersion[], timestamp: Timestamp): strin
 
 async function writeSome({ storage, clock, context, key, at }: RawFixture, random: SeededRandom): Promise<void> {
   for (let count = 0; count < 60; count++) {
-    const name = names[below(random, names.length)]!
-    const kind = below(random, 6)
+    const name = names[randomBelow(random, names.length)]!
+    const kind = randomBelow(random, 6)
     if (kind === 0) await storage.raw.delete(at(name))
     else if (kind === 1) await storage.raw.batchDelete({ context, keys: [key(name)], forCas: true })
     else
       await storage.raw.put({
         ...at(name),
         value: bytes(`${count}`),
-        ttlSeconds: kind === 2 ? 1 + below(random, 9) : 0,
+        ttlSeconds: kind === 2 ? 1 + randomBelow(random, 9) : 0,
       })
-    if (below(random, 10) === 0) await clock.advance(1000)
+    if (randomBelow(random, 10) === 0) await clock.advance(1000)
   }
 }
 
@@ -136,12 +136,12 @@ describe('expired values without versions', () => {
     sweeper.start()
     const model = new Map<string, string>()
     for (let count = 0; count < 200; count++) {
-      const name = names[below(random, names.length)]!
-      const ttlSeconds = below(random, 3)
+      const name = names[randomBelow(random, names.length)]!
+      const ttlSeconds = randomBelow(random, 3)
       await storage.raw.put({ context, key: key(name), value: bytes(`${count}`), ttlSeconds })
       if (ttlSeconds === 0) model.set(name, `${count}`)
       else model.delete(name)
-      if (below(random, 5) === 0) await clock.advance(500)
+      if (randomBelow(random, 5) === 0) await clock.advance(500)
     }
     await clock.advance(5000)
     const stored = await kv.engine.getMany('default', names.map(key))
@@ -162,9 +162,9 @@ describe('expired values without versions', () => {
     const { write } = kv
     let put: Promise<void> | undefined
     // The put arrives after the sweep has selected the key and before it deletes it.
-    kv.write = (asked, changes, onStage) => {
+    kv.write = (requested, changes, onStage) => {
       put ??= storage.raw.put({ ...at('k'), value: bytes('new') })
-      return write(asked, changes, onStage)
+      return write(requested, changes, onStage)
     }
     const deps = { storage, kv, clock, telemetry: noTelemetry(), apiVersion: storage.apiVersion }
     const sweeper = new TtlSweeper({ ...deps, ledRegions: () => [wholeRegion], onEvent: () => {} }, 1000)

@@ -4,7 +4,7 @@ import { type ColumnFamily, toHex } from '@stratakv/core'
 import { txnRecordKindOf } from '@stratakv/server'
 
 /** A stored key that blocks the migration to API V2. */
-export interface KeyInTheWay {
+export interface BlockingKey {
   /** Upper-case hex. */
   readonly key: string
   readonly columnFamily: ColumnFamily
@@ -17,9 +17,9 @@ export interface KeyCheck {
   readonly rawKeyCount: number
   /** Number of TiDB versions and locks, which are left unchanged. */
   readonly tidbKeyCount: number
-  readonly inTheWay: readonly KeyInTheWay[]
+  readonly blockingKeys: readonly BlockingKey[]
   /** Total number of blocking keys, including those that are not listed. */
-  readonly inTheWayCount: number
+  readonly blockingKeyCount: number
 }
 
 const maxListedCount = 20
@@ -35,11 +35,11 @@ export async function checkKeys(
 ): Promise<KeyCheck> {
   let rawKeyCount = 0
   let tidbKeyCount = 0
-  let inTheWayCount = 0
-  const inTheWay: KeyInTheWay[] = []
-  const refuse = (key: Uint8Array, columnFamily: ColumnFamily, reason: string) => {
-    inTheWayCount++
-    if (inTheWay.length < maxListedCount) inTheWay.push({ key: toHex(key), columnFamily, reason })
+  let blockingKeyCount = 0
+  const blockingKeys: BlockingKey[] = []
+  const addBlockingKey = (key: Uint8Array, columnFamily: ColumnFamily, reason: string) => {
+    blockingKeyCount++
+    if (blockingKeys.length < maxListedCount) blockingKeys.push({ key: toHex(key), columnFamily, reason })
   }
   for (const columnFamily of ['default', 'write', 'lock'] as const) {
     const keyOnly = columnFamily === 'default'
@@ -47,10 +47,10 @@ export async function checkKeys(
       const kind = keyOnly ? v1KeyKindOf(key) : txnRecordKindOf(columnFamily, { key, value })
       if (kind === 'raw') rawKeyCount++
       else if (kind === 'tidb') tidbKeyCount++
-      else if (kind === 'reserved') refuse(key, columnFamily, 'it is in a range reserved by API V2')
-      else if (kind === 'obstacle') refuse(key, columnFamily, notTidb)
-      onProgress(rawKeyCount + tidbKeyCount + inTheWayCount)
+      else if (kind === 'reserved') addBlockingKey(key, columnFamily, 'it is in a range reserved by API V2')
+      else if (kind === 'blocker') addBlockingKey(key, columnFamily, notTidb)
+      onProgress(rawKeyCount + tidbKeyCount + blockingKeyCount)
     }
   }
-  return { rawKeyCount, tidbKeyCount, inTheWay, inTheWayCount }
+  return { rawKeyCount, tidbKeyCount, blockingKeys, blockingKeyCount }
 }

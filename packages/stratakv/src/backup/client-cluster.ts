@@ -1,7 +1,7 @@
 import { type RawPair, type TikvClient, UndeterminedCommitError, UndeterminedError } from '@stratakv/client'
-import { type ClusterId, KiB, MiB, type PlacementDriver, type Timestamp } from '@stratakv/core'
+import { type ClusterId, type KeyRange, KiB, MiB, type PlacementDriver, type Timestamp } from '@stratakv/core'
 import type { Cluster, ScanRequest } from './cluster.ts'
-import type { BackupMode, KeyRange } from './manifest.ts'
+import type { BackupMode } from './manifest.ts'
 import type { Pair } from './pair-sum.ts'
 import { unixSeconds, withExpiry } from './raw-expiry.ts'
 
@@ -21,7 +21,7 @@ const maxBatchBytes = MiB(4)
 /** Size limit of a raw write request. The client's default of 16 KiB is tuned for many small writers. */
 export const maxRawBatchBytes: number = KiB(512)
 /** Maximum attempts for a write whose outcome is undetermined. Rewriting the same pairs is idempotent. */
-const maxUndeterminedTries = 5
+const maxUndeterminedAttempts = 5
 
 /**
  * A {@link Cluster} backed by a client of any TiKV-compatible cluster, over gRPC or in process. The caller closes the
@@ -32,13 +32,13 @@ export class ClientCluster implements Cluster {
   readonly #client: TikvClient
   readonly #placementDriver: PlacementDriver
   readonly keyspace: string | undefined
-  readonly #askTtl: () => Promise<boolean>
+  readonly #detectTtl: () => Promise<boolean>
   #hasTtl: Promise<boolean> | undefined
 
   constructor({ client, placementDriver, keyspace, hasTtl }: ClientClusterDeps, clusterId: ClusterId) {
     this.clusterId = clusterId
     this.keyspace = keyspace
-    this.#askTtl = hasTtl ?? (async () => keyspace !== undefined)
+    this.#detectTtl = hasTtl ?? (async () => keyspace !== undefined)
     this.#client = client
     this.#placementDriver = placementDriver
   }
@@ -49,7 +49,7 @@ export class ClientCluster implements Cluster {
   }
 
   hasTtl(): Promise<boolean> {
-    this.#hasTtl ??= this.#askTtl()
+    this.#hasTtl ??= this.#detectTtl()
     return this.#hasTtl
   }
 
@@ -85,21 +85,21 @@ export class ClientCluster implements Cluster {
   }
 
   async write(mode: BackupMode, pairs: readonly Pair[]): Promise<void> {
-    for (let tryCount = 1; ; tryCount++) {
+    for (let attempt = 1; ; attempt++) {
       try {
-        if (mode === 'raw') return await this.#client.raw.batchPut(await this.#lasting(pairs))
+        if (mode === 'raw') return await this.#client.raw.batchPut(await this.#unexpired(pairs))
         return await this.#client.txn((txn) => {
           for (const { key, value } of pairs) txn.put(key, value)
         })
       } catch (error) {
         const isUndetermined = error instanceof UndeterminedCommitError || error instanceof UndeterminedError
-        if (!isUndetermined || tryCount >= maxUndeterminedTries) throw error
+        if (!isUndetermined || attempt >= maxUndeterminedAttempts) throw error
       }
     }
   }
 
   /** Returns the pairs that have not expired, each with its remaining TTL. */
-  async #lasting(pairs: readonly Pair[]): Promise<readonly RawPair[]> {
+  async #unexpired(pairs: readonly Pair[]): Promise<readonly RawPair[]> {
     const nowSeconds = pairs.some(({ expiresAt = 0 }) => expiresAt > 0) ? unixSeconds(await this.timestamp()) : 0
     return pairs.flatMap(({ key, value, expiresAt = 0 }) => {
       if (expiresAt === 0) return [{ key, value }]

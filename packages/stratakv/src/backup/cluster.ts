@@ -1,5 +1,5 @@
-import type { ClusterId, Timestamp } from '@stratakv/core'
-import type { BackupMode, KeyRange } from './manifest.ts'
+import type { ClusterId, KeyRange, Timestamp } from '@stratakv/core'
+import type { BackupMode } from './manifest.ts'
 import type { Pair } from './pair-sum.ts'
 
 /** Arguments of {@link Cluster.scan}. */

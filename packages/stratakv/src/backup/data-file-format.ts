@@ -1,7 +1,7 @@
 import { promisify } from 'node:util'
 import { deflateRaw, inflateRaw } from 'node:zlib'
-import { type Checksum, compareBytes, MiB } from '@stratakv/core'
-import { BackupDamagedError, BackupTooNewError } from './errors.ts'
+import { type Checksum, compareBytes, MiB, putVarint, VarintCursor, varintBytes, varintTruncated } from '@stratakv/core'
+import { BackupCorruptedError, BackupTooNewError } from './errors.ts'
 import type { Pair } from './pair-sum.ts'
 
 /*
@@ -12,7 +12,7 @@ import type { Pair } from './pair-sum.ts'
 /** ASCII "STRATABK". */
 const magic = Uint8Array.of(0x53, 0x54, 0x52, 0x41, 0x54, 0x41, 0x42, 0x4b)
 /** Version 2 adds blocks whose pairs can expire. */
-export const dataFormatVersion = 2
+const dataFormatVersion = 2
 export const fileHeaderBytes = 24
 export const blockHeaderBytes = 18
 const pairsBlock = 0x01
@@ -27,12 +27,12 @@ const codecDeflate = 1
 export const maxBlockBytes: number = MiB(128)
 
 /** How the pairs of a block are encoded. */
-interface PairsForm {
+interface PairEncoding {
   /** Whether each pair includes its expiry time. */
   readonly canExpire: boolean
 }
 
-const plainPairs: PairsForm = { canExpire: false }
+const plainPairs: PairEncoding = { canExpire: false }
 
 const deflate = promisify(deflateRaw)
 const inflate = promisify(inflateRaw)
@@ -56,32 +56,36 @@ export function encodeFileHeader(checksum: Checksum, fileNumber: number, version
   return header
 }
 
-/** @throws BackupDamagedError, BackupTooNewError */
+/** @throws BackupCorruptedError, BackupTooNewError */
 export function checkFileHeader(checksum: Checksum, path: string, header: Uint8Array, fileNumber: number): void {
   const view = new DataView(header.buffer, header.byteOffset, header.byteLength)
   if (header.length < fileHeaderBytes || compareBytes(header.subarray(0, magic.length), magic) !== 0) {
-    throw new BackupDamagedError(path, 0, 'not a backup data file (bad magic number)')
+    throw new BackupCorruptedError(path, 0, 'not a backup data file (bad magic number)')
   }
   if (view.getUint32(20, true) !== checksum.crc32c(header.subarray(0, 20))) {
-    throw new BackupDamagedError(path, 0, 'header checksum mismatch')
+    throw new BackupCorruptedError(path, 0, 'header checksum mismatch')
   }
   const version = view.getUint16(8, true)
   if (version > dataFormatVersion) throw new BackupTooNewError(path, version, dataFormatVersion)
   if (view.getUint32(12, true) !== fileNumber) {
-    throw new BackupDamagedError(path, 0, `header has file number ${view.getUint32(12, true)}, expected ${fileNumber}`)
+    throw new BackupCorruptedError(
+      path,
+      0,
+      `header has file number ${view.getUint32(12, true)}, expected ${fileNumber}`,
+    )
   }
 }
 
 /** Encodes the pairs of a block, uncompressed, into a new array. */
-export function encodePairs(pairs: readonly Pair[], { canExpire }: PairsForm = plainPairs): Uint8Array {
+export function encodePairs(pairs: readonly Pair[], { canExpire }: PairEncoding = plainPairs): Uint8Array {
   let length = canExpire ? expiryBytes * pairs.length : 0
   for (const pair of pairs) length += pairBytes(pair)
   const plain = new Uint8Array(length)
   let at = 0
   const view = new DataView(plain.buffer)
   for (const { key, value, expiresAt = 0 } of pairs) {
-    at = writeVarint(plain, at, key.length)
-    at = writeVarint(plain, at, value.length)
+    at = putVarint(plain, at, key.length)
+    at = putVarint(plain, at, value.length)
     if (canExpire) {
       view.setBigUint64(at, BigInt(expiresAt), true)
       at += expiryBytes
@@ -95,7 +99,7 @@ export function encodePairs(pairs: readonly Pair[], { canExpire }: PairsForm = p
 
 /** Uncompressed size of a pair in a block, excluding its expiry time. */
 export function pairBytes({ key, value }: Pair): number {
-  return varintLength(key.length) + varintLength(value.length) + key.length + value.length
+  return varintBytes(key.length) + varintBytes(value.length) + key.length + value.length
 }
 
 export async function encodeBlock(
@@ -105,20 +109,20 @@ export async function encodeBlock(
 ): Promise<Uint8Array[]> {
   const canExpire = pairs.some(({ expiresAt = 0 }) => expiresAt > 0)
   const plain = encodePairs(pairs, { canExpire })
-  const packed = options.compress ? await deflate(plain, { level: deflateLevel }) : plain
-  const isPacked = packed.length < plain.length
-  return sealBlock(checksum, {
+  const compressed = options.compress ? await deflate(plain, { level: deflateLevel }) : plain
+  const isCompressed = compressed.length < plain.length
+  return frameBlock(checksum, {
     type: canExpire ? expiringPairsBlock : pairsBlock,
-    codec: isPacked ? codecDeflate : codecNone,
+    codec: isCompressed ? codecDeflate : codecNone,
     count: pairs.length,
     plainBytes: plain.length,
-    stored: isPacked ? packed : plain,
+    stored: isCompressed ? compressed : plain,
   })
 }
 
 /** Encodes the end block. A file without one is incomplete. @param blockCount number of preceding blocks */
 export function encodeEnd(checksum: Checksum, blockCount: number): Uint8Array[] {
-  return sealBlock(checksum, {
+  return frameBlock(checksum, {
     type: endBlock,
     codec: codecNone,
     count: blockCount,
@@ -134,7 +138,7 @@ interface BlockHeader {
   readonly plainBytes: number
 }
 
-function sealBlock(checksum: Checksum, block: BlockHeader & { readonly stored: Uint8Array }): Uint8Array[] {
+function frameBlock(checksum: Checksum, block: BlockHeader & { readonly stored: Uint8Array }): Uint8Array[] {
   const header = new Uint8Array(blockHeaderBytes)
   const view = new DataView(header.buffer)
   header[0] = block.type
@@ -153,9 +157,9 @@ export interface BlockFrame extends BlockHeader {
   readonly crc: number
 }
 
-/** Decodes a block header and validates its lengths. Does not verify the checksum. @throws BackupDamagedError */
+/** Decodes a block header and validates its lengths. Does not verify the checksum. @throws BackupCorruptedError */
 export function decodeBlockHeader(path: string, offset: number, header: Uint8Array): BlockFrame {
-  if (header.length < blockHeaderBytes) throw new BackupDamagedError(path, offset, 'truncated block header')
+  if (header.length < blockHeaderBytes) throw new BackupCorruptedError(path, offset, 'truncated block header')
   const view = new DataView(header.buffer, header.byteOffset, header.byteLength)
   const frame = {
     type: header[0]!,
@@ -167,43 +171,48 @@ export function decodeBlockHeader(path: string, offset: number, header: Uint8Arr
     isEnd: header[0] === endBlock,
   }
   if (frame.storedBytes > maxBlockBytes || frame.plainBytes > maxBlockBytes) {
-    throw new BackupDamagedError(path, offset, `block of ${Math.max(frame.storedBytes, frame.plainBytes)} bytes exceeds the size limit`)
+    throw new BackupCorruptedError(
+      path,
+      offset,
+      `block of ${Math.max(frame.storedBytes, frame.plainBytes)} bytes exceeds the size limit`,
+    )
   }
   return frame
 }
 
-/** Verifies a block and returns its pairs, which are views into the block's buffer. @throws BackupDamagedError */
+/** Verifies a block and returns its pairs, which are views into the block's buffer. @throws BackupCorruptedError */
 export async function decodeBlock(
   checksum: Checksum,
   at: { readonly path: string; readonly offset: number },
   header: Uint8Array,
   stored: Uint8Array,
 ): Promise<Pair[]> {
-  const damaged = (reason: string, cause?: unknown) => new BackupDamagedError(at.path, at.offset, reason, { cause })
+  const corrupted = (reason: string, cause?: unknown) => new BackupCorruptedError(at.path, at.offset, reason, { cause })
   const frame = decodeBlockHeader(at.path, at.offset, header)
-  if (stored.length < frame.storedBytes) throw damaged('truncated block')
+  if (stored.length < frame.storedBytes) throw corrupted('truncated block')
   if (frame.crc !== checksum.crc32c(stored, checksum.crc32c(header.subarray(0, 14)))) {
-    throw damaged('block checksum mismatch')
+    throw corrupted('block checksum mismatch')
   }
   if (frame.isEnd) return []
   if (frame.type !== pairsBlock && frame.type !== expiringPairsBlock)
-    throw damaged(`unknown block type ${frame.type}`)
-  const plain = await unpack(frame, stored, damaged)
-  if (plain.length !== frame.plainBytes) throw damaged(`block has ${plain.length} bytes, expected ${frame.plainBytes}`)
-  return decodePairs(plain, frame.count, damaged, { canExpire: frame.type === expiringPairsBlock })
+    throw corrupted(`unknown block type ${frame.type}`)
+  const plain = await decompress(frame, stored, corrupted)
+  if (plain.length !== frame.plainBytes)
+    throw corrupted(`block has ${plain.length} bytes, expected ${frame.plainBytes}`)
+  return decodePairs(plain, frame.count, corrupted, { canExpire: frame.type === expiringPairsBlock })
 }
 
-async function unpack(
+async function decompress(
   frame: BlockFrame,
   stored: Uint8Array,
-  damaged: (reason: string, cause?: unknown) => BackupDamagedError,
+  corrupted: (reason: string, cause?: unknown) => BackupCorruptedError,
 ): Promise<Uint8Array> {
   if (frame.codec === codecNone) return stored
-  if (frame.codec !== codecDeflate) throw damaged(`unknown block codec ${frame.codec}`)
+  if (frame.codec !== codecDeflate) throw corrupted(`unknown block codec ${frame.codec}`)
   try {
     return await inflate(stored, { maxOutputLength: Math.max(1, frame.plainBytes) })
   } catch (cause) {
-    throw damaged('failed to decompress block', cause)
+    throw corrupted('failed to decompress block', cause)
   }
 }
 
@@ -214,52 +223,37 @@ async function unpack(
 export function decodePairs(
   plain: Uint8Array,
   count: number,
-  damaged: (reason: string) => BackupDamagedError,
-  { canExpire }: PairsForm = plainPairs,
+  corrupted: (reason: string) => BackupCorruptedError,
+  { canExpire }: PairEncoding = plainPairs,
 ): Pair[] {
   const pairs: Pair[] = []
   const view = new DataView(plain.buffer, plain.byteOffset, plain.byteLength)
   let at = 0
+  const cursor = new VarintCursor()
   const length = (): number => {
-    let value = 0
-    for (let shift = 0; shift < 28; shift += 7) {
-      const byte = plain[at++]
-      if (byte === undefined) throw damaged('truncated pair')
-      value |= (byte & 0x7f) << shift
-      if (byte < 0x80) return value
-    }
-    throw damaged('key or value length exceeds 2^28')
+    const value = cursor.reset(plain, at, plain.length).next()
+    if (value === varintTruncated) throw corrupted('truncated pair')
+    if (value < 0 || value >= 2 ** 28) throw corrupted('key or value length exceeds 2^28')
+    at = cursor.at
+    return value
   }
   while (at < plain.length) {
     const keyLength = length()
     const valueLength = length()
     let expiresAt = 0
     if (canExpire) {
-      if (at + expiryBytes > plain.length) throw damaged('truncated pair')
+      if (at + expiryBytes > plain.length) throw corrupted('truncated pair')
       expiresAt = Number(view.getBigUint64(at, true))
-      if (!Number.isSafeInteger(expiresAt)) throw damaged('expiry time out of range')
+      if (!Number.isSafeInteger(expiresAt)) throw corrupted('expiry time out of range')
       at += expiryBytes
     }
     const keyEnd = at + keyLength
     const valueEnd = keyEnd + valueLength
-    if (valueEnd > plain.length) throw damaged('truncated pair')
+    if (valueEnd > plain.length) throw corrupted('truncated pair')
     const pair = { key: plain.subarray(at, keyEnd), value: plain.subarray(keyEnd, valueEnd) }
     pairs.push(expiresAt === 0 ? pair : { ...pair, expiresAt })
     at = valueEnd
   }
-  if (pairs.length !== count) throw damaged(`block has ${pairs.length} pairs, expected ${count}`)
+  if (pairs.length !== count) throw corrupted(`block has ${pairs.length} pairs, expected ${count}`)
   return pairs
-}
-
-function varintLength(value: number): number {
-  return value < 0x80 ? 1 : value < 0x4000 ? 2 : value < 0x20_0000 ? 3 : 4
-}
-
-/** Writes a number below 2^28 in LEB128 and returns the position after it. Blocks are shorter than 2^28 bytes. */
-function writeVarint(target: Uint8Array, start: number, value: number): number {
-  let at = start
-  let rest = value
-  for (; rest >= 0x80; rest >>>= 7) target[at++] = (rest & 0x7f) | 0x80
-  target[at++] = rest
-  return at
 }

@@ -11,9 +11,9 @@ import {
   fileHeaderBytes,
   pairBytes,
 } from './data-file-format.ts'
-import { BackupDamagedError, ScanOrderError } from './errors.ts'
+import { BackupCorruptedError, ScanOrderError } from './errors.ts'
 import { type DataFileEntry, dataFileName, isDataFileName } from './manifest.ts'
-import { equalSums, type Pair, PairSummer } from './pair-sum.ts'
+import { equalSums, type Pair, PairChecksummer } from './pair-sum.ts'
 
 /** Target uncompressed block size. Blocks are read whole, so they must be small, but larger ones compress better. */
 const blockBytesTarget = KiB(256)
@@ -30,7 +30,7 @@ export class DataFileWriter {
   readonly #name: string
   readonly #compress: boolean
   readonly #hash = createHash('sha256')
-  readonly #summer: PairSummer
+  readonly #checksummer: PairChecksummer
   #block: Pair[] = []
   #blockBytes = 0
   #blockCount = 0
@@ -43,7 +43,7 @@ export class DataFileWriter {
     this.#file = file
     this.#name = name
     this.#compress = compress
-    this.#summer = new PairSummer(deps.checksum)
+    this.#checksummer = new PairChecksummer(deps.checksum)
   }
 
   /** Creates the next data file. Pairs that expire need format version 2. @param fileNumber starts at 1 */
@@ -75,7 +75,7 @@ export class DataFileWriter {
     }
     this.#firstKey ??= pair.key
     this.#lastKey = pair.key
-    this.#summer.add(pair)
+    this.#checksummer.add(pair)
     this.#block.push(pair)
     this.#blockBytes += pairBytes(pair)
     if (this.#blockBytes >= blockBytesTarget) await this.#flush()
@@ -93,7 +93,7 @@ export class DataFileWriter {
       sha256: this.#hash.digest('hex'),
       firstKey: this.#firstKey ?? emptyBytes,
       lastKey: this.#lastKey ?? emptyBytes,
-      sum: this.#summer.sum,
+      sum: this.#checksummer.sum,
     }
   }
 
@@ -123,7 +123,7 @@ export class DataFileWriter {
  * Reads the pairs of one file, block by block. Each block is verified before its pairs are returned. The whole file
  * (hash, checksum, first and last key) is verified after the last block, so corruption may only be detected at the end.
  *
- * @throws BackupDamagedError, BackupTooNewError
+ * @throws BackupCorruptedError, BackupTooNewError
  */
 export async function* readDataFile(
   { fs, checksum }: DataFileDeps,
@@ -132,16 +132,16 @@ export async function* readDataFile(
   fileNumber: number,
 ): AsyncGenerator<readonly Pair[], void, void> {
   const path = `${directory}/${entry.name}`
-  if (!isDataFileName(entry.name)) throw new BackupDamagedError(path, 0, 'invalid data file name')
-  if ((await fs.stat(path)) === undefined) throw new BackupDamagedError(path, 0, 'file is missing')
+  if (!isDataFileName(entry.name)) throw new BackupCorruptedError(path, 0, 'invalid data file name')
+  if ((await fs.stat(path)) === undefined) throw new BackupCorruptedError(path, 0, 'file is missing')
   const file = await fs.open(path, 'read')
   try {
     const sizeBytes = await file.sizeBytes()
     if (sizeBytes !== entry.sizeBytes) {
-      throw new BackupDamagedError(path, 0, `file has ${sizeBytes} bytes, expected ${entry.sizeBytes}`)
+      throw new BackupCorruptedError(path, 0, `file has ${sizeBytes} bytes, expected ${entry.sizeBytes}`)
     }
     const hash = createHash('sha256')
-    const summer = new PairSummer(checksum)
+    const checksummer = new PairChecksummer(checksum)
     let offset = 0
     const take = async (length: number): Promise<Uint8Array> => {
       const target = new Uint8Array(Math.min(length, Math.max(0, sizeBytes - offset)))
@@ -159,26 +159,26 @@ export async function* readDataFile(
       const frame = decodeBlockHeader(path, at.offset, header)
       const pairs = await decodeBlock(checksum, at, header, await take(frame.storedBytes))
       if (frame.isEnd) {
-        if (frame.count !== blockCount) throw new BackupDamagedError(path, at.offset, 'blocks are missing')
+        if (frame.count !== blockCount) throw new BackupCorruptedError(path, at.offset, 'blocks are missing')
         break
       }
       for (const pair of pairs) {
         if (lastKey !== undefined && compareBytes(pair.key, lastKey) <= 0) {
-          throw new BackupDamagedError(path, at.offset, 'keys are out of order')
+          throw new BackupCorruptedError(path, at.offset, 'keys are out of order')
         }
         firstKey ??= pair.key
         lastKey = pair.key
-        summer.add(pair)
+        checksummer.add(pair)
       }
       yield pairs
     }
-    if (offset !== sizeBytes) throw new BackupDamagedError(path, offset, 'trailing bytes after the end block')
-    if (hash.digest('hex') !== entry.sha256) throw new BackupDamagedError(path, 0, 'SHA-256 mismatch')
+    if (offset !== sizeBytes) throw new BackupCorruptedError(path, offset, 'trailing bytes after the end block')
+    if (hash.digest('hex') !== entry.sha256) throw new BackupCorruptedError(path, 0, 'SHA-256 mismatch')
     const isSame =
-      equalSums(summer.sum, entry.sum) &&
+      equalSums(checksummer.sum, entry.sum) &&
       compareBytes(firstKey ?? emptyBytes, entry.firstKey) === 0 &&
       compareBytes(lastKey ?? emptyBytes, entry.lastKey) === 0
-    if (!isSame) throw new BackupDamagedError(path, 0, 'contents do not match the manifest')
+    if (!isSame) throw new BackupCorruptedError(path, 0, 'contents do not match the manifest')
   } finally {
     await file.close()
   }

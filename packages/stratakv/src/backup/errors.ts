@@ -1,8 +1,8 @@
 import { StrataError, type Timestamp, toHex } from '@stratakv/core'
 
 /** A backup file is corrupted or missing. */
-export class BackupDamagedError extends StrataError {
-  readonly code = 'BACKUP_DAMAGED'
+export class BackupCorruptedError extends StrataError {
+  readonly code = 'BACKUP_CORRUPTED'
   readonly path: string
   /** Byte offset in the file, or 0 if the error concerns the whole file. */
   readonly offset: number
@@ -31,7 +31,7 @@ export class BackupTooNewError extends StrataError {
 
 /** The target directory already contains a complete backup or unrelated files. Nothing was changed. */
 export class BackupDirectoryError extends StrataError {
-  readonly code = 'BACKUP_FOLDER'
+  readonly code = 'BACKUP_DIRECTORY'
   readonly directory: string
   constructor(directory: string, detail: string) {
     super(`cannot back up to ${directory}: ${detail}. Use a new or empty directory`)
@@ -43,9 +43,9 @@ export class BackupDirectoryError extends StrataError {
 export class BackupMissingError extends StrataError {
   readonly code = 'BACKUP_MISSING'
   readonly directory: string
-  constructor(directory: string, isBegun: boolean) {
+  constructor(directory: string, isStarted: boolean) {
     super(
-      isBegun
+      isStarted
         ? `${directory} contains an interrupted backup: run the same \`stratakv backup\` command again to finish it`
         : `no backup found in ${directory}`,
     )
@@ -57,9 +57,9 @@ export class BackupMissingError extends StrataError {
 export class BackupResumeError extends StrataError {
   readonly code = 'BACKUP_RESUME'
   readonly directory: string
-  constructor(directory: string, what: string, begun: string, asked: string) {
+  constructor(directory: string, what: string, original: string, requested: string) {
     super(
-      `cannot resume the interrupted backup in ${directory}: it has ${what} ${begun}, but ${asked} was requested. Use the same options or an empty directory`,
+      `cannot resume the interrupted backup in ${directory}: it has ${what} ${original}, but ${requested} was requested. Use the same options or an empty directory`,
     )
     this.directory = directory
   }
@@ -143,9 +143,11 @@ export class RestoreMismatchError extends StrataError {
   readonly key: Uint8Array
   readonly what: 'missing' | 'different' | 'extra'
   constructor(key: Uint8Array, what: 'missing' | 'different' | 'extra') {
-    const says = { missing: 'is missing', different: 'has a different value', extra: 'is not in the backup' }[what]
+    const description = { missing: 'is missing', different: 'has a different value', extra: 'is not in the backup' }[
+      what
+    ]
     super(
-      `restore verification failed: key ${toHex(key)} ${says}. Check that no client writes to the range, then restore again with --overwrite`,
+      `restore verification failed: key ${toHex(key)} ${description}. Check that no client writes to the range, then restore again with --overwrite`,
     )
     this.key = key
     this.what = what

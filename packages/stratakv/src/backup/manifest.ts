@@ -1,7 +1,7 @@
-import { type ClusterId, type FileSystem, fromHex, type Timestamp, toHex } from '@stratakv/core'
-import { BackupDamagedError, BackupMissingError, BackupTooNewError } from './errors.ts'
+import { type ClusterId, type FileSystem, fromHex, type KeyRange, type Timestamp, toHex } from '@stratakv/core'
+import { readChecksummedJson, writeChecksummedJson } from './checksummed-json.ts'
+import { BackupCorruptedError, BackupMissingError, BackupTooNewError } from './errors.ts'
 import { addSums, type PairSum } from './pair-sum.ts'
-import { readSealed, writeSealed } from './sealed-json.ts'
 
 /*
  * <directory>/backup.json       the manifest of a complete backup; written last
@@ -14,7 +14,7 @@ export const progressName = 'progress.json'
 export const lockName = 'LOCK'
 const product = 'stratakv-backup'
 /** Format 1 has no API versions. It is still written for backups of API V1, so that older versions can read them. */
-export const manifestFormat = 2
+const manifestFormat = 2
 
 /**
  * `txn`: a snapshot of transactional keys at one timestamp. `raw`: raw keys, each with its value at the time it was
@@ -27,12 +27,6 @@ export type BackupMode = 'txn' | 'raw'
  * belong to one keyspace.
  */
 export type BackupApiVersion = 'v1' | 'v1ttl' | 'v2'
-
-/** The keys from `start` up to but not including `end`. An empty `end` means no upper boundary. */
-export interface KeyRange {
-  readonly start: Uint8Array
-  readonly end: Uint8Array
-}
 
 export interface DataFileEntry {
   readonly name: string
@@ -65,7 +59,7 @@ export interface Manifest {
 }
 
 /** Returns the format version of the manifest and the data files. */
-export function formatOf(apiVersion: BackupApiVersion): number {
+export function formatVersionFor(apiVersion: BackupApiVersion): number {
   return apiVersion === 'v1' ? 1 : 2
 }
 
@@ -77,14 +71,14 @@ export function isDataFileName(name: string): boolean {
   return /^data-\d{6,}\.skb$/.test(name)
 }
 
-export function sumOf(manifest: Manifest): PairSum {
+export function totalSum(manifest: Manifest): PairSum {
   return addSums(manifest.files.map(({ sum }) => sum))
 }
 
 export function writeManifest(fs: FileSystem, directory: string, name: string, manifest: Manifest): Promise<void> {
-  return writeSealed(fs, directory, name, {
+  return writeChecksummedJson(fs, directory, name, {
     product,
-    format: formatOf(manifest.apiVersion),
+    format: formatVersionFor(manifest.apiVersion),
     id: manifest.id,
     mode: manifest.mode,
     ...(manifest.apiVersion === 'v1' ? {} : { apiVersion: manifest.apiVersion, keyspace: manifest.keyspace }),
@@ -94,7 +88,7 @@ export function writeManifest(fs: FileSystem, directory: string, name: string, m
     end: toHex(manifest.range.end),
     createdBy: manifest.createdBy,
     startedAtMs: manifest.startedAtMs,
-    sum: sumJson(sumOf(manifest)),
+    sum: sumJson(totalSum(manifest)),
     files: manifest.files.map(({ name: file, sizeBytes, sha256, firstKey, lastKey, sum }) => ({
       name: file,
       sizeBytes,
@@ -106,15 +100,15 @@ export function writeManifest(fs: FileSystem, directory: string, name: string, m
   })
 }
 
-/** Reads a manifest. Returns `undefined` if the file does not exist. @throws BackupDamagedError, BackupTooNewError */
+/** Reads a manifest. Returns `undefined` if the file does not exist. @throws BackupCorruptedError, BackupTooNewError */
 export async function readManifest(fs: FileSystem, directory: string, name: string): Promise<Manifest | undefined> {
   const path = `${directory}/${name}`
-  const fields = await readSealed(fs, path)
+  const fields = await readChecksummedJson(fs, path)
   return fields === undefined ? undefined : decodeManifest(path, fields)
 }
 
-/** Reads the manifest of a complete backup. @throws BackupMissingError, BackupDamagedError, BackupTooNewError */
-export async function completeManifest(fs: FileSystem, directory: string): Promise<Manifest> {
+/** Reads the manifest of a complete backup. @throws BackupMissingError, BackupCorruptedError, BackupTooNewError */
+export async function readCompleteManifest(fs: FileSystem, directory: string): Promise<Manifest> {
   const manifest = await readManifest(fs, directory, manifestName)
   if (manifest !== undefined) return manifest
   throw new BackupMissingError(directory, (await fs.stat(`${directory}/${progressName}`)) !== undefined)
@@ -122,27 +116,27 @@ export async function completeManifest(fs: FileSystem, directory: string): Promi
 
 /**
  * Validates the fields returned by {@link readChecksummedJson}. `path` is used in error messages. @throws
- * BackupDamagedError, BackupTooNewError
+ * BackupCorruptedError, BackupTooNewError
  */
 export function decodeManifest(path: string, fields: Record<string, unknown>): Manifest {
   const read = new FieldReader(path, fields)
-  if (fields.product !== product) throw new BackupDamagedError(path, 0, 'not a backup manifest')
+  if (fields.product !== product) throw new BackupCorruptedError(path, 0, 'not a backup manifest')
   const format = read.count('format')
   if (format > manifestFormat) throw new BackupTooNewError(path, format, manifestFormat)
-  const mode = read.text('mode')
-  if (mode !== 'txn' && mode !== 'raw') throw read.unusable('mode')
-  const apiVersion = format === 1 ? 'v1' : read.text('apiVersion')
-  if (apiVersion !== 'v1' && apiVersion !== 'v1ttl' && apiVersion !== 'v2') throw read.unusable('apiVersion')
-  if (!Array.isArray(fields.files)) throw read.unusable('files')
+  const mode = read.string('mode')
+  if (mode !== 'txn' && mode !== 'raw') throw read.invalidField('mode')
+  const apiVersion = format === 1 ? 'v1' : read.string('apiVersion')
+  if (apiVersion !== 'v1' && apiVersion !== 'v1ttl' && apiVersion !== 'v2') throw read.invalidField('apiVersion')
+  if (!Array.isArray(fields.files)) throw read.invalidField('files')
   return {
-    id: read.text('id'),
+    id: read.string('id'),
     mode,
     apiVersion,
-    keyspace: format === 1 ? '' : read.text('keyspace'),
+    keyspace: format === 1 ? '' : read.string('keyspace'),
     clusterId: read.decimal('clusterId'),
     ts: read.decimal('ts'),
     range: { start: read.hex('start'), end: read.hex('end') },
-    createdBy: read.text('createdBy'),
+    createdBy: read.string('createdBy'),
     startedAtMs: read.count('startedAtMs'),
     files: fields.files.map((file: unknown, index) => decodeFile(path, file, index)),
   }
@@ -150,14 +144,14 @@ export function decodeManifest(path: string, fields: Record<string, unknown>): M
 
 function decodeFile(path: string, file: unknown, index: number): DataFileEntry {
   const read = new FieldReader(path, asObject(path, file))
-  const name = read.text('name')
+  const name = read.string('name')
   // The name becomes part of a path, so only the expected one is accepted.
-  if (name !== dataFileName(index + 1)) throw read.unusable('name')
+  if (name !== dataFileName(index + 1)) throw read.invalidField('name')
   const sum = new FieldReader(path, asObject(path, read.fields.sum))
   return {
     name,
     sizeBytes: read.count('sizeBytes'),
-    sha256: read.text('sha256'),
+    sha256: read.string('sha256'),
     firstKey: read.hex('firstKey'),
     lastKey: read.hex('lastKey'),
     sum: { count: sum.count('count'), bytes: sum.count('bytes'), crc64Xor: sum.decimal('crc64Xor') },
@@ -169,7 +163,8 @@ function sumJson({ count, bytes, crc64Xor }: PairSum): object {
 }
 
 function asObject(path: string, value: unknown): Record<string, unknown> {
-  if (typeof value !== 'object' || value === null) throw new BackupDamagedError(path, 0, 'a file entry is not an object')
+  if (typeof value !== 'object' || value === null)
+    throw new BackupCorruptedError(path, 0, 'a file entry is not an object')
   return value as Record<string, unknown>
 }
 
@@ -183,33 +178,33 @@ export class FieldReader {
     this.fields = fields
   }
 
-  text(name: string): string {
+  string(name: string): string {
     const value = this.fields[name]
-    if (typeof value !== 'string') throw this.unusable(name)
+    if (typeof value !== 'string') throw this.invalidField(name)
     return value
   }
 
   count(name: string): number {
     const value = this.fields[name]
-    if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 0) throw this.unusable(name)
+    if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 0) throw this.invalidField(name)
     return value
   }
 
   decimal(name: string): bigint {
-    const text = this.text(name)
-    if (!/^\d{1,20}$/.test(text)) throw this.unusable(name)
-    return BigInt(text)
+    const string = this.string(name)
+    if (!/^\d{1,20}$/.test(string)) throw this.invalidField(name)
+    return BigInt(string)
   }
 
   hex(name: string): Uint8Array {
     try {
-      return fromHex(this.text(name))
+      return fromHex(this.string(name))
     } catch {
-      throw this.unusable(name)
+      throw this.invalidField(name)
     }
   }
 
-  unusable(name: string): BackupDamagedError {
-    return new BackupDamagedError(this.#path, 0, `invalid field ${name}`)
+  invalidField(name: string): BackupCorruptedError {
+    return new BackupCorruptedError(this.#path, 0, `invalid field ${name}`)
   }
 }

@@ -20,10 +20,8 @@ export interface PairSum {
   readonly crc64Xor: bigint
 }
 
-export const emptySum: PairSum = { count: 0, bytes: 0, crc64Xor: 0n }
-
 /** Computes a {@link PairSum}, one pair at a time. */
-export class PairSummer {
+export class PairChecksummer {
   readonly #checksum: Checksum
   #count = 0
   #bytes = 0

@@ -9,7 +9,7 @@ export class RateLimit {
   readonly #bytesPerMs: number
   readonly #burstMs = 100
   /** The time at which the bytes consumed so far are within the limit. */
-  #paidAt = Number.NEGATIVE_INFINITY
+  #nextFreeAt = Number.NEGATIVE_INFINITY
 
   /** @param bytesPerSecond above 0; Infinity for no limit */
   constructor(bytesPerSecond: number) {
@@ -19,8 +19,8 @@ export class RateLimit {
 
   /** Consumes `bytes` and returns how long to wait before sending them, in milliseconds. */
   take(bytes: number, now: Instant): number {
-    const from = Math.max(this.#paidAt, now - this.#burstMs)
-    this.#paidAt = from + bytes / this.#bytesPerMs
+    const from = Math.max(this.#nextFreeAt, now - this.#burstMs)
+    this.#nextFreeAt = from + bytes / this.#bytesPerMs
     return Math.max(0, from - now)
   }
 }

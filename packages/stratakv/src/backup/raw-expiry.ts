@@ -22,19 +22,19 @@ const maxRounds = 4
  */
 export async function withExpiry({ raw, timestamp }: ExpiryClient, pairs: readonly Pair[]): Promise<Pair[]> {
   const found: (Pair | undefined)[] = [...pairs]
-  let open = [...pairs.keys()]
-  for (let round = 1; open.length > 0; round++) {
+  let pending = [...pairs.keys()]
+  for (let round = 1; pending.length > 0; round++) {
     const nowSeconds = unixSeconds(await timestamp())
-    await eachOf(open, async (index) => {
+    await forEachConcurrently(pending, async (index) => {
       const { key, value } = found[index]!
       const ttlSeconds = await raw.getKeyTtl(key)
       if (ttlSeconds === undefined) found[index] = undefined
       else found[index] = ttlSeconds === 0 ? { key, value } : { key, value, expiresAt: nowSeconds + ttlSeconds }
     })
-    open = open.filter((index) => found[index] !== undefined)
-    const values = await raw.batchGet(open.map((index) => found[index]!.key))
+    pending = pending.filter((index) => found[index] !== undefined)
+    const values = await raw.batchGet(pending.map((index) => found[index]!.key))
     const changed: number[] = []
-    for (const [position, index] of open.entries()) {
+    for (const [position, index] of pending.entries()) {
       const value = values[position]
       const before = found[index]!
       if (value !== undefined && equalBytes(value, before.value)) continue
@@ -42,7 +42,7 @@ export async function withExpiry({ raw, timestamp }: ExpiryClient, pairs: readon
       if (value !== undefined) changed.push(index)
     }
     if (round === maxRounds) break
-    open = changed
+    pending = changed
   }
   return found.filter((pair) => pair !== undefined)
 }
@@ -51,7 +51,7 @@ export function unixSeconds(timestamp: Timestamp): number {
   return Math.floor(physicalMs(timestamp) / 1000)
 }
 
-async function eachOf(indexes: readonly number[], work: (index: number) => Promise<void>): Promise<void> {
+async function forEachConcurrently(indexes: readonly number[], work: (index: number) => Promise<void>): Promise<void> {
   let next = 0
   const worker = async () => {
     while (next < indexes.length) await work(indexes[next++]!)

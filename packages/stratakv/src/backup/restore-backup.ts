@@ -4,19 +4,20 @@ import {
   compareBytes,
   emptyBytes,
   type FileSystem,
+  type KeyRange,
   MiB,
   physicalMs,
   sleep,
   toHex,
 } from '@stratakv/core'
 import { type ProgressListener, ProgressMeter } from './backup-progress.ts'
+import { readChecksummedJson, writeChecksummedJson } from './checksummed-json.ts'
 import type { Cluster } from './cluster.ts'
 import { RestoreMismatchError, TargetNotEmptyError } from './errors.ts'
-import { FieldReader, type KeyRange, lockName, type Manifest, sumOf } from './manifest.ts'
+import { FieldReader, lockName, type Manifest, totalSum } from './manifest.ts'
 import type { Pair } from './pair-sum.ts'
 import { RateLimit } from './rate-limit.ts'
 import { checkTarget } from './restore-target.ts'
-import { readSealed, writeSealed } from './sealed-json.ts'
 import { readPairs, verifyBackup } from './verify-backup.ts'
 
 export interface RestoreDeps {
@@ -63,7 +64,7 @@ export const defaultRestoreOptions = {
  * Restores a backup into any cluster, not necessarily its source. The whole backup is verified before the first write.
  * After an interruption, call this again with the same options to resume from the last checkpoint.
  *
- * @throws BackupMissingError, BackupDamagedError, BackupTooNewError, RestoreVersionError, TargetNotEmptyError,
+ * @throws BackupMissingError, BackupCorruptedError, BackupTooNewError, RestoreVersionError, TargetNotEmptyError,
  * RestoreMismatchError, FileLockedError, and any error from the cluster
  */
 export async function restoreBackup(deps: RestoreDeps, options: RestoreOptions): Promise<Manifest> {
@@ -126,7 +127,7 @@ class RestoreRun {
   /** Writes all pairs of the backup after the key `from`. Earlier pairs have already been restored. */
   async #writeAll(from: Uint8Array): Promise<void> {
     const { directory } = this.#options
-    const meter = new ProgressMeter(this.#deps, 'restoring', sumOf(this.#manifest).bytes)
+    const meter = new ProgressMeter(this.#deps, 'restoring', totalSum(this.#manifest).bytes)
     let batch: Pair[] = []
     let batchBytes = 0
     let unjournaledBytes = 0
@@ -188,8 +189,8 @@ class RestoreRun {
 
   /** Compares the cluster's data with the backup. @throws RestoreMismatchError at the first difference */
   async #compare(): Promise<void> {
-    const meter = new ProgressMeter(this.#deps, 'comparing', sumOf(this.#manifest).bytes)
-    const actual = pairsOf(this.#scanTarget())
+    const meter = new ProgressMeter(this.#deps, 'comparing', totalSum(this.#manifest).bytes)
+    const actual = flattenBatches(this.#scanTarget())
     try {
       let found = await actual.next()
       for await (const pairs of readPairs(this.#deps, this.#options.directory, this.#manifest)) {
@@ -232,7 +233,7 @@ class RestoreRun {
   }
 }
 
-async function* pairsOf(batches: AsyncIterable<readonly Pair[]>): AsyncGenerator<Pair, void, void> {
+async function* flattenBatches(batches: AsyncIterable<readonly Pair[]>): AsyncGenerator<Pair, void, void> {
   for await (const batch of batches) yield* batch
 }
 
@@ -253,18 +254,21 @@ class RestoreJournal {
     this.#backupId = manifest.id
   }
 
-  /** Returns the last checkpointed key, or `undefined` if no restore was started. @throws BackupDamagedError */
+  /** Returns the last checkpointed key, or `undefined` if no restore was started. @throws BackupCorruptedError */
   async read(): Promise<Uint8Array | undefined> {
-    const fields = await readSealed(this.#fs, this.#path)
+    const fields = await readChecksummedJson(this.#fs, this.#path)
     if (fields === undefined) return undefined
     const reader = new FieldReader(this.#path, fields)
-    if (reader.text('backup') !== this.#backupId) throw reader.unusable('backup')
+    if (reader.string('backup') !== this.#backupId) throw reader.invalidField('backup')
     return reader.hex('written')
   }
 
   /** Records that everything up to the key `written` has been written. Durable on return. */
   write(written: Uint8Array): Promise<void> {
-    return writeSealed(this.#fs, this.#directory, this.#name, { backup: this.#backupId, written: toHex(written) })
+    return writeChecksummedJson(this.#fs, this.#directory, this.#name, {
+      backup: this.#backupId,
+      written: toHex(written),
+    })
   }
 
   async remove(): Promise<void> {

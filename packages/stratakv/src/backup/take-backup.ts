@@ -5,6 +5,7 @@ import {
   type FileSystem,
   GiB,
   type Instant,
+  type KeyRange,
   MiB,
   type Random,
   type Timestamp,
@@ -14,7 +15,7 @@ import { type ProgressListener, ProgressMeter } from './backup-progress.ts'
 import type { Cluster } from './cluster.ts'
 import { DataFileWriter, readDataFile } from './data-file.ts'
 import {
-  BackupDamagedError,
+  BackupCorruptedError,
   BackupDirectoryError,
   BackupResumeError,
   FutureTimestampError,
@@ -23,9 +24,8 @@ import {
 import {
   type BackupMode,
   type DataFileEntry,
-  formatOf,
+  formatVersionFor,
   isDataFileName,
-  type KeyRange,
   lockName,
   type Manifest,
   manifestName,
@@ -81,7 +81,7 @@ export const fileBytesLimits = { min: MiB(1), max: GiB(4) } as const
  * After a crash at any point, the directory therefore records the progress and lists only durable files.
  *
  * @throws BackupDirectoryError, BackupResumeError, FutureTimestampError, SnapshotLostError, ScanOrderError,
- * BackupDamagedError, FileLockedError, and any error from the cluster
+ * BackupCorruptedError, FileLockedError, and any error from the cluster
  */
 export async function takeBackup(deps: BackupDeps, options: BackupOptions): Promise<Manifest> {
   const { fs } = deps
@@ -89,63 +89,63 @@ export async function takeBackup(deps: BackupDeps, options: BackupOptions): Prom
   await fs.createDirectory(directory)
   const lock = await fs.lock(`${directory}/${lockName}`)
   try {
-    const begun = await findBegun(deps, options)
-    const run = new BackupRun(deps, options, begun ?? (await beginning(deps, options)))
-    return await run.finish(begun !== undefined)
+    const interrupted = await findInterrupted(deps, options)
+    const run = new BackupRun(deps, options, interrupted ?? (await createManifest(deps, options)))
+    return await run.finish(interrupted !== undefined)
   } finally {
     await lock.release()
   }
 }
 
 /** Returns the manifest of the interrupted backup with its intact files, or `undefined` if the directory is empty. */
-async function findBegun(deps: BackupDeps, options: BackupOptions): Promise<Manifest | undefined> {
+async function findInterrupted(deps: BackupDeps, options: BackupOptions): Promise<Manifest | undefined> {
   const { fs, cluster } = deps
   const { directory, mode, range, at } = options
   const names = (await fs.list(directory)).map(({ name }) => name)
   if (names.includes(manifestName)) throw new BackupDirectoryError(directory, 'it already contains a complete backup')
-  const begun = await readManifest(fs, directory, progressName)
-  if (begun === undefined) {
+  const interrupted = await readManifest(fs, directory, progressName)
+  if (interrupted === undefined) {
     // An interruption can leave the first progress file under its temporary name.
     const other = names.find((name) => name !== lockName && name !== `${progressName}.new`)
     if (other !== undefined) throw new BackupDirectoryError(directory, `it contains ${other}`)
     return undefined
   }
-  const same = (what: string, found: string, asked: string) => {
-    if (found !== asked) throw new BackupResumeError(directory, what, found, asked)
+  const requireSame = (what: string, found: string, requested: string) => {
+    if (found !== requested) throw new BackupResumeError(directory, what, found, requested)
   }
-  same('cluster', begun.clusterId.toString(), cluster.clusterId.toString())
-  same('mode', begun.mode, mode)
+  requireSame('cluster', interrupted.clusterId.toString(), cluster.clusterId.toString())
+  requireSame('mode', interrupted.mode, mode)
   const { apiVersion, keyspace } = await sourceOf(cluster, mode)
-  same('API version', begun.apiVersion, apiVersion)
-  same('keyspace', begun.keyspace, keyspace)
-  same('range', rangeText(begun.range), rangeText(range))
-  if (at !== undefined) same('timestamp', begun.ts.toString(), at.toString())
-  return { ...begun, files: await soundFiles(deps, directory, begun.files) }
+  requireSame('API version', interrupted.apiVersion, apiVersion)
+  requireSame('keyspace', interrupted.keyspace, keyspace)
+  requireSame('range', formatRange(interrupted.range), formatRange(range))
+  if (at !== undefined) requireSame('timestamp', interrupted.ts.toString(), at.toString())
+  return { ...interrupted, files: await intactFiles(deps, directory, interrupted.files) }
 }
 
 /** Returns the files before the first missing or corrupted one. Everything after them is backed up again. */
-async function soundFiles(
+async function intactFiles(
   deps: BackupDeps,
   directory: string,
   files: readonly DataFileEntry[],
 ): Promise<DataFileEntry[]> {
   const meter = new ProgressMeter(deps, 'verifying')
-  const sound: DataFileEntry[] = []
+  const intact: DataFileEntry[] = []
   for (const entry of files) {
     try {
-      for await (const _ of readDataFile(deps, directory, entry, sound.length + 1));
+      for await (const _ of readDataFile(deps, directory, entry, intact.length + 1));
     } catch (error) {
-      if (!(error instanceof BackupDamagedError)) throw error
+      if (!(error instanceof BackupCorruptedError)) throw error
       break
     }
     meter.add(entry.sum.count, entry.sum.bytes)
-    sound.push(entry)
+    intact.push(entry)
   }
-  return sound
+  return intact
 }
 
 /** Creates the manifest of a new backup, without files. @throws FutureTimestampError */
-async function beginning({ cluster, clock, random }: BackupDeps, options: BackupOptions): Promise<Manifest> {
+async function createManifest({ cluster, clock, random }: BackupDeps, options: BackupOptions): Promise<Manifest> {
   const { mode, range, at, version } = options
   const now = mode === 'raw' ? 0n : await cluster.timestamp()
   const ts = mode === 'raw' ? 0n : (at ?? now)
@@ -170,7 +170,7 @@ async function sourceOf(cluster: Cluster, mode: BackupMode): Promise<Pick<Manife
   return { apiVersion: canExpire ? 'v1ttl' : 'v1', keyspace: '' }
 }
 
-function rangeText({ start, end }: KeyRange): string {
+function formatRange({ start, end }: KeyRange): string {
   return `[${toHex(start)}, ${toHex(end)})`
 }
 
@@ -235,20 +235,20 @@ class BackupRun {
     try {
       for await (const pairs of cluster.scan({ mode, range: { start, end: range.end }, ts })) {
         signal?.throwIfAborted()
-        await this.#protectInTime()
+        await this.#renewProtectionIfDue()
         for (const pair of pairs) {
           writer ??= await DataFileWriter.create(this.#deps, this.#options.directory, this.#manifest.files.length + 1, {
             ...this.#options,
-            formatVersion: formatOf(this.#manifest.apiVersion),
+            formatVersion: formatVersionFor(this.#manifest.apiVersion),
           })
           await writer.add(pair)
           if (writer.sizeBytes < maxFileBytes) continue
-          await this.#list(await writer.finish())
+          await this.#recordFile(await writer.finish())
           writer = undefined
         }
         this.#meter.add(pairs.length, bytesOf(pairs))
       }
-      if (writer !== undefined) await this.#list(await writer.finish())
+      if (writer !== undefined) await this.#recordFile(await writer.finish())
     } catch (error) {
       // The incomplete file stays. The next run removes it.
       await writer?.close()
@@ -257,7 +257,7 @@ class BackupRun {
   }
 
   /** Adds a finished file to the progress file. Durable on return. */
-  async #list(entry: DataFileEntry): Promise<void> {
+  async #recordFile(entry: DataFileEntry): Promise<void> {
     const { fs } = this.#deps
     const { directory } = this.#options
     this.#manifest = { ...this.#manifest, files: [...this.#manifest.files, entry] }
@@ -266,7 +266,7 @@ class BackupRun {
   }
 
   /** Renews the service safe point after a third of its TTL, so that it survives two late renewals. */
-  async #protectInTime(): Promise<void> {
+  async #renewProtectionIfDue(): Promise<void> {
     const renewMs = (this.#options.protectSeconds * 1000) / 3
     if (this.#protectedAt !== undefined && this.#deps.clock.now() - this.#protectedAt < renewMs) return
     await this.#protect()

@@ -10,7 +10,7 @@ const timeoutMs = 3000
  *
  * @throws TtlUnknownError if no store responds
  */
-export async function ttlSetting(placementDriver: Pick<PlacementDriver, 'stores'>): Promise<boolean> {
+export async function readTtlSetting(placementDriver: Pick<PlacementDriver, 'stores'>): Promise<boolean> {
   let cause: unknown
   for (const { state, statusAddress } of await placementDriver.stores({ includeTombstones: false })) {
     if (state !== 'up' || statusAddress === '') continue

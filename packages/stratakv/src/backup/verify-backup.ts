@@ -2,8 +2,8 @@ import type { Checksum, Clock, FileSystem } from '@stratakv/core'
 import { compareBytes } from '@stratakv/core'
 import { type ProgressListener, ProgressMeter } from './backup-progress.ts'
 import { readDataFile } from './data-file.ts'
-import { BackupDamagedError } from './errors.ts'
-import { completeManifest, type Manifest, manifestName, sumOf } from './manifest.ts'
+import { BackupCorruptedError } from './errors.ts'
+import { type Manifest, manifestName, readCompleteManifest, totalSum } from './manifest.ts'
 import type { Pair } from './pair-sum.ts'
 
 export interface VerifyDeps {
@@ -16,11 +16,11 @@ export interface VerifyDeps {
 /**
  * Reads and verifies every byte of a complete backup. Does not need a cluster.
  *
- * @throws BackupMissingError, BackupTooNewError; BackupDamagedError naming the first corrupted file
+ * @throws BackupMissingError, BackupTooNewError; BackupCorruptedError naming the first corrupted file
  */
 export async function verifyBackup(deps: VerifyDeps, directory: string, signal?: AbortSignal): Promise<Manifest> {
-  const manifest = await completeManifest(deps.fs, directory)
-  const meter = new ProgressMeter(deps, 'verifying', sumOf(manifest).bytes)
+  const manifest = await readCompleteManifest(deps.fs, directory)
+  const meter = new ProgressMeter(deps, 'verifying', totalSum(manifest).bytes)
   for await (const pairs of readPairs(deps, directory, manifest)) {
     signal?.throwIfAborted()
     for (const { key, value } of pairs) meter.add(1, key.length + value.length)
@@ -35,7 +35,7 @@ export async function verifyBackup(deps: VerifyDeps, directory: string, signal?:
  * used.
  *
  * @param from files that end before this key are skipped
- * @throws BackupDamagedError, BackupTooNewError
+ * @throws BackupCorruptedError, BackupTooNewError
  */
 export async function* readPairs(
   deps: Pick<VerifyDeps, 'fs' | 'checksum'>,
@@ -47,11 +47,7 @@ export async function* readPairs(
   for (const [index, entry] of manifest.files.entries()) {
     // File order is checked against the checksummed manifest. `readDataFile` checks that each file matches its entry.
     if (previous !== undefined && compareBytes(entry.firstKey, previous) <= 0) {
-      throw new BackupDamagedError(
-        `${directory}/${manifestName}`,
-        0,
-        `${entry.name} overlaps the previous file`,
-      )
+      throw new BackupCorruptedError(`${directory}/${manifestName}`, 0, `${entry.name} overlaps the previous file`)
     }
     previous = entry.lastKey
     if (from !== undefined && compareBytes(entry.lastKey, from) < 0) continue

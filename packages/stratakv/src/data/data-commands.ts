@@ -1,9 +1,9 @@
-import type { KeyRange } from '@stratakv/client'
+import type { KeyRangeInput } from '@stratakv/client'
 import { StrataError } from '@stratakv/core'
 import { Command } from 'commander'
-import { countOf, secondsOf, timestampOf } from '../backup-flags.ts'
+import { parseCountFlag, parseSecondsFlag, parseTimestampFlag } from '../backup-flags.ts'
 import type { KeyAccess } from './key-access.ts'
-import { type KeyText, keyText } from './key-text.ts'
+import { type KeyFormat, keyFormat } from './key-format.ts'
 
 /** Dependencies of the data commands, for a single `stratakv` invocation or a whole shell session. */
 export interface DataDeps {
@@ -11,15 +11,15 @@ export interface DataDeps {
   run(command: Command, work: (keys: KeyAccess) => Promise<void>): Promise<void>
   print(line: string): void
   /** Prints a message that is not part of the result. */
-  remark(line: string): void
+  printNotice(line: string): void
 }
 
-interface FormFlags {
+interface FormatFlags {
   readonly hex?: boolean
   readonly json?: boolean
 }
 
-interface ScanFlags extends FormFlags {
+interface ScanFlags extends FormatFlags {
   readonly start?: string
   readonly end?: string
   readonly limit: string
@@ -33,9 +33,7 @@ class KeyNotFoundError extends StrataError {
   readonly code = 'STRATAKV_KEY_NOT_FOUND'
   constructor(key: string, mode: KeyAccess['mode']) {
     super(
-      mode === 'raw'
-        ? `raw key ${key} not found`
-        : `transactional key ${key} not found (it may exist as a raw key)`,
+      mode === 'raw' ? `raw key ${key} not found` : `transactional key ${key} not found (it may exist as a raw key)`,
     )
   }
 }
@@ -50,47 +48,47 @@ const maxScanLimit = 999_999
 /** `get`, `put`, `scan` and `delete`. */
 export function dataCommands(deps: DataDeps): Command[] {
   const { run, print } = deps
-  const formed = (name: string, description: string) =>
+  const createCommand = (name: string, description: string) =>
     new Command(name)
       .description(description)
       .option('--hex', 'keys and values are hexadecimal')
       .option('--json', 'print JSON, one object per line')
   return [
-    formed('get', 'Print the value of a key.')
+    createCommand('get', 'Print the value of a key.')
       .argument('<key>', keyHelp)
       .option('--at <time>', 'read at this time or TSO timestamp (transactional keys only)')
-      .action((key: string, flags: FormFlags & { at?: string }, command: Command) =>
+      .action((key: string, flags: FormatFlags & { at?: string }, command: Command) =>
         run(command, async (keys) => {
-          const text = keyText(flags.hex ?? false)
-          const at = flags.at === undefined ? undefined : timestampAt(keys, flags.at)
-          const value = await keys.get(text.read(key), at)
+          const format = keyFormat(flags.hex ?? false)
+          const at = flags.at === undefined ? undefined : parseAtFlag(keys, flags.at)
+          const value = await keys.get(format.read(key), at)
           if (value === undefined) throw new KeyNotFoundError(key, keys.mode)
-          print(flags.json ? JSON.stringify({ key, value: text.write(value) }) : text.write(value))
+          print(flags.json ? JSON.stringify({ key, value: format.write(value) }) : format.write(value))
         }),
       ),
-    formed('put', 'Write the value of a key.')
+    createCommand('put', 'Write the value of a key.')
       .argument('<key>', keyHelp)
       .argument('<value>', 'the new value')
       .option('--ttl <duration>', 'time to live, such as 1h (raw keys only)')
-      .action((key: string, value: string, flags: FormFlags & { ttl?: string }, command: Command) =>
+      .action((key: string, value: string, flags: FormatFlags & { ttl?: string }, command: Command) =>
         run(command, async (keys) => {
-          const text = keyText(flags.hex ?? false)
+          const format = keyFormat(flags.hex ?? false)
           if (flags.ttl !== undefined && keys.mode === 'txn')
             throw new FlagConflictError('--ttl is only supported for raw keys')
-          const ttlSeconds = flags.ttl === undefined ? 0 : secondsOf('--ttl', flags.ttl)
-          await keys.put(text.read(key), text.read(value), ttlSeconds)
+          const ttlSeconds = flags.ttl === undefined ? 0 : parseSecondsFlag('--ttl', flags.ttl)
+          await keys.put(format.read(key), format.read(value), ttlSeconds)
         }),
       ),
-    formed('delete', 'Delete keys. Missing keys are ignored.')
+    createCommand('delete', 'Delete keys. Missing keys are ignored.')
       .argument('<key...>', keyHelp)
-      .action((all: string[], flags: FormFlags, command: Command) =>
+      .action((all: string[], flags: FormatFlags, command: Command) =>
         run(command, async (keys) => {
           // Parse all keys first, so that an invalid one does not leave the deletion half done.
-          const wanted = all.map(keyText(flags.hex ?? false).read)
+          const wanted = all.map(keyFormat(flags.hex ?? false).read)
           for (const key of wanted) await keys.delete(key)
         }),
       ),
-    formed('scan', 'Print keys and their values in order.')
+    createCommand('scan', 'Print keys and their values in order.')
       .argument('[prefix]', 'key prefix')
       .option('--start <key>', 'start key, inclusive')
       .option('--end <key>', 'end key, exclusive')
@@ -107,39 +105,38 @@ export function dataCommands(deps: DataDeps): Command[] {
 const keyHelp = 'a string; escape binary bytes as \\x00'
 
 async function scan(
-  { print, remark }: DataDeps,
+  { print, printNotice }: DataDeps,
   keys: KeyAccess,
   prefix: string | undefined,
   flags: ScanFlags,
 ): Promise<void> {
   const { hex = false, json, keysOnly = false, reverse = false } = flags
-  const text = keyText(hex)
-  const limit = countOf('--limit', flags.limit, maxScanLimit)
-  const at = flags.at === undefined ? undefined : timestampAt(keys, flags.at)
+  const format = keyFormat(hex)
+  const limit = parseCountFlag('--limit', flags.limit, maxScanLimit)
+  const at = flags.at === undefined ? undefined : parseAtFlag(keys, flags.at)
   let count = 0
-  for await (const { key, value } of keys.scan(rangeOf(text, prefix, flags), { limit, reverse, keysOnly, at })) {
-    const pair = [text.write(key), ...(keysOnly ? [] : [text.write(value)])]
+  for await (const { key, value } of keys.scan(toScanRange(format, prefix, flags), { limit, reverse, keysOnly, at })) {
+    const pair = [format.write(key), ...(keysOnly ? [] : [format.write(value)])]
     print(json ? JSON.stringify({ key: pair[0], value: pair[1] }) : pair.join('\t'))
     count++
   }
-  if (count === limit) remark(`showing the first ${count} keys; raise --limit to see more`)
+  if (count === limit) printNotice(`showing the first ${count} keys; raise --limit to see more`)
 }
 
 /** @throws FlagConflictError, InvalidEscapeError, FlagValueError */
-function rangeOf(text: KeyText, prefix: string | undefined, { start, end }: ScanFlags): KeyRange {
+function toScanRange(format: KeyFormat, prefix: string | undefined, { start, end }: ScanFlags): KeyRangeInput {
   if (prefix === undefined) {
     return {
-      ...(start === undefined ? {} : { start: text.read(start) }),
-      ...(end === undefined ? {} : { end: text.read(end) }),
+      ...(start === undefined ? {} : { start: format.read(start) }),
+      ...(end === undefined ? {} : { end: format.read(end) }),
     }
   }
   if (start !== undefined || end !== undefined)
     throw new FlagConflictError('a prefix cannot be combined with --start or --end')
-  return { prefix: text.read(prefix) }
+  return { prefix: format.read(prefix) }
 }
 
-function timestampAt(keys: KeyAccess, text: string): bigint {
-  if (keys.mode === 'raw')
-    throw new FlagConflictError('--at is only supported for transactional keys')
-  return timestampOf(text)
+function parseAtFlag(keys: KeyAccess, format: string): bigint {
+  if (keys.mode === 'raw') throw new FlagConflictError('--at is only supported for transactional keys')
+  return parseTimestampFlag(format)
 }

@@ -1,10 +1,10 @@
-import type { KeyRange, KeyValue, TikvClient } from '@stratakv/client'
+import type { KeyRangeInput, KeyValue, TikvClient } from '@stratakv/client'
 import type { Timestamp } from '@stratakv/core'
 
 /** `txn` for transactional keys, `raw` for raw keys. A cluster can have both, but neither can be read as the other. */
 export type KeyMode = 'txn' | 'raw'
 
-export interface ScanWish {
+export interface KeyScanOptions {
   readonly limit: number
   readonly reverse: boolean
   readonly keysOnly: boolean
@@ -40,7 +40,7 @@ export class KeyAccess {
   }
 
   /** Yields at most `limit` pairs, fetched lazily. */
-  async *scan(range: KeyRange, { limit, reverse, keysOnly, at }: ScanWish): AsyncGenerator<KeyValue> {
+  async *scan(range: KeyRangeInput, { limit, reverse, keysOnly, at }: KeyScanOptions): AsyncGenerator<KeyValue> {
     const source = this.mode === 'raw' ? this.#client.raw : await this.#client.snapshot(at === undefined ? {} : { at })
     const options = { keyOnly: keysOnly, pageSize: Math.min(limit, maxPageSize) }
     const pairs = reverse ? source.reverseScan(range, options) : source.scan(range, options)

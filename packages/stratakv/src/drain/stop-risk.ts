@@ -16,11 +16,11 @@ export function regionsAtRisk(
     const members = peers.filter(({ is_learner, role_name }) => !is_learner && role_name !== 'Learner')
     if (members.every(({ store_id }) => store_id !== storeId)) return false
     if (members.some(({ role_name = 'Voter' }) => role_name !== 'Voter')) return true
-    const lacking = new Set(
+    const unhealthy = new Set(
       [...(pending_peers ?? []), ...(down_peers ?? []).map(({ peer }) => peer)].map(({ id }) => id),
     )
     const ready = members.filter(
-      ({ id, store_id }) => store_id !== storeId && upStores.has(store_id) && !lacking.has(id),
+      ({ id, store_id }) => store_id !== storeId && upStores.has(store_id) && !unhealthy.has(id),
     )
     return ready.length * 2 <= members.length
   })

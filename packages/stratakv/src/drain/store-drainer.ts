@@ -3,16 +3,16 @@ import { drainOf, type PdHttp, type PdRegions, type PdStore, type PdStores, Stor
 import { regionsAtRisk, regionsBehind } from './stop-risk.ts'
 
 /** The cluster has no such store. */
-export class UnknownStoreError extends StrataError {
+class UnknownStoreError extends StrataError {
   readonly code = 'STRATAKV_UNKNOWN_STORE'
-  constructor(named: string, stores: readonly PdStore[]) {
+  constructor(idOrAddress: string, stores: readonly PdStore[]) {
     const known = stores.map(({ store }) => `${store.id} (${store.address})`).join(', ')
-    super(`store ${named} not found. Known stores: ${known || 'none'}`)
+    super(`store ${idOrAddress} not found. Known stores: ${known || 'none'}`)
   }
 }
 
 /** The store cannot be drained in the cluster's current state. Nothing was changed. */
-export class UndrainableStoreError extends StrataError {
+class UndrainableStoreError extends StrataError {
   readonly code = 'STRATAKV_UNDRAINABLE_STORE'
 }
 
@@ -28,7 +28,7 @@ export interface StoreDrainerDeps {
   readonly onProgress: (text: string) => void
 }
 
-const lookMs = 250
+const pollIntervalMs = 250
 /** With fewer other stores, a region with three replicas loses quorum while one store is stopped. */
 const minOtherStores = 2
 
@@ -46,10 +46,10 @@ export class StoreDrainer {
    * @param idOrAddress the store's ID or address
    * @throws UnknownStoreError, and any `PdHttp` error
    */
-  async find(named: string): Promise<PdStore> {
+  async find(idOrAddress: string): Promise<PdStore> {
     const stores = await this.#stores()
-    const found = stores.find(({ store }) => String(store.id) === named || store.address === named)
-    if (found === undefined) throw new UnknownStoreError(named, stores)
+    const found = stores.find(({ store }) => String(store.id) === idOrAddress || store.address === idOrAddress)
+    if (found === undefined) throw new UnknownStoreError(idOrAddress, stores)
     return found
   }
 
@@ -58,7 +58,7 @@ export class StoreDrainer {
    * that eviction is left unchanged and does not end by itself.
    * @throws UndrainableStoreError, and any `PdHttp` error
    */
-  async begin(target: PdStore, seconds: number): Promise<'drained' | 'by-others'> {
+  async begin(target: PdStore, seconds: number): Promise<'drained' | 'already-evicted'> {
     const { id, state_name } = target.store
     if (state_name !== 'Up')
       throw new UndrainableStoreError(`store ${id} is ${state_name}: only a running store can be drained`)
@@ -69,7 +69,7 @@ export class StoreDrainer {
         `${others} running: regions would lose quorum without store ${id}. Start more stores first`,
       )
     }
-    if (drainOf(target) === undefined && (await this.#drains.isEvicted(id))) return 'by-others'
+    if (drainOf(target) === undefined && (await this.#drains.isEvicted(id))) return 'already-evicted'
     await this.#drains.begin(target, seconds, Math.floor(this.#deps.clock.unixMs() / 1000))
     return 'drained'
   }
@@ -86,18 +86,18 @@ export class StoreDrainer {
    * @throws DrainWaitError after `timeoutMs`, or if the drain has ended in the meantime
    */
   async awaitStoppable({ store: { id, start_timestamp } }: PdStore, timeoutMs: number): Promise<void> {
-    await this.#until(`store ${id} cannot be stopped yet`, timeoutMs, async () => {
+    await this.#pollUntil(`store ${id} cannot be stopped yet`, timeoutMs, async () => {
       const { store, status } = await this.#store(id)
       if (store.start_timestamp !== start_timestamp)
         throw new DrainWaitError(`store ${id} restarted in the meantime, so it is no longer drained`)
-      if (status.leader_count) return `${counted(status.leader_count, 'leader')} left`
+      if (status.leader_count) return `${pluralize(status.leader_count, 'leader')} left`
       const upStores = (await this.#stores())
         .filter(({ store }) => store.state_name === 'Up')
         .map(({ store }) => store.id)
       const atRisk = regionsAtRisk(await this.#regionsOn(id), id, new Set(upStores))
       return atRisk.length === 0
         ? undefined
-        : `${counted(atRisk.length, 'region')} would lose quorum without the store, including region ${atRisk[0]!.id}`
+        : `${pluralize(atRisk.length, 'region')} would lose quorum without the store, including region ${atRisk[0]!.id}`
     })
   }
 
@@ -105,8 +105,8 @@ export class StoreDrainer {
    * Resolves when the store has restarted since the drain, is up, and has caught up. This ends the drain.
    * @throws DrainWaitError after `timeoutMs`
    */
-  async awaitBack({ store: { id } }: PdStore, timeoutMs: number): Promise<void> {
-    await this.#until(`store ${id} is not back yet`, timeoutMs, async () => {
+  async awaitRecovered({ store: { id } }: PdStore, timeoutMs: number): Promise<void> {
+    await this.#pollUntil(`store ${id} is not back yet`, timeoutMs, async () => {
       const found = await this.#store(id)
       const drain = drainOf(found)
       if (drain !== undefined) {
@@ -116,9 +116,7 @@ export class StoreDrainer {
       }
       if (found.store.state_name !== 'Up') return `it is ${found.store.state_name}`
       const behind = regionsBehind(await this.#regionsOn(id), id)
-      return behind.length === 0
-        ? undefined
-        : `${counted(behind.length, 'replica')} still catching up`
+      return behind.length === 0 ? undefined : `${pluralize(behind.length, 'replica')} still catching up`
     })
   }
 
@@ -135,12 +133,12 @@ export class StoreDrainer {
   }
 
   /** Polls `check` until it reports no blocker. Failed requests are retried, because PD may be changing its leader. */
-  async #until(what: string, timeoutMs: number, look: () => Promise<string | undefined>): Promise<void> {
+  async #pollUntil(what: string, timeoutMs: number, check: () => Promise<string | undefined>): Promise<void> {
     const { clock, onProgress } = this.#deps
     const startedAt = clock.now()
     for (;;) {
-      const askedAt = clock.now()
-      const reason = await look().catch((error) => {
+      const checkedAt = clock.now()
+      const reason = await check().catch((error) => {
         if (error instanceof DrainWaitError) throw error
         return String(error instanceof Error ? error.message : error)
       })
@@ -149,11 +147,11 @@ export class StoreDrainer {
       if (now - startedAt >= timeoutMs) throw new DrainWaitError(`${what}: ${reason}`)
       onProgress(`${what}: ${reason}`)
       // Listing the regions of a large store is expensive, so poll less often when the check is slow.
-      await sleep(clock, Math.max(lookMs, 4 * (now - askedAt)))
+      await sleep(clock, Math.max(pollIntervalMs, 4 * (now - checkedAt)))
     }
   }
 }
 
-function counted(count: number, noun: string): string {
+function pluralize(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`
 }

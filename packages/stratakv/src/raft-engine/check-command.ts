@@ -1,6 +1,6 @@
 import { checkLog, type LogCheckReport } from '@stratakv/raft-engine/tools'
 import { Command } from 'commander'
-import { counted, type LogFlags, logExitCodes, mebibytes, runOnLog, withLogFlags } from './log-command.ts'
+import { type LogFlags, logExitCodes, mebibytes, pluralize, runOnLog, withLogFlags } from './log-command.ts'
 
 /** `stratakv raft-engine check PATH`. */
 export function checkCommand(): Command {
@@ -14,15 +14,15 @@ export function checkCommand(): Command {
     .action((path: string, flags: LogFlags) =>
       runOnLog(path, flags, async (deps, options) => {
         const report = await checkLog(deps, options)
-        process.stdout.write(flags.json ? `${JSON.stringify({ path, ...report })}\n` : checkText(report))
-        const isWhole = report.findings.every(({ severity }) => severity === 'info')
-        return isWhole ? logExitCodes.fine : logExitCodes.findings
+        process.stdout.write(flags.json ? `${JSON.stringify({ path, ...report })}\n` : formatCheckReport(report))
+        const isIntact = report.findings.every(({ severity }) => severity === 'info')
+        return isIntact ? logExitCodes.ok : logExitCodes.findings
       }),
     )
 }
 
 /** Formats the report as human-readable text that ends in a newline. */
-export function checkText({
+function formatCheckReport({
   fileCount,
   totalBytes,
   batchCount,
@@ -34,12 +34,12 @@ export function checkText({
   const countOf = (wanted: string) => findings.filter(({ severity }) => severity === wanted).length
   const [errors, warnings] = [countOf('error'), countOf('warning')]
   const lines = [
-    `${counted(fileCount, 'file')}, ${mebibytes(totalBytes)}, ${counted(batchCount, 'batch', 'batches')}, ${counted(entryCount, 'entry', 'entries')}, ${counted(regionCount, 'region')}`,
+    `${pluralize(fileCount, 'file')}, ${mebibytes(totalBytes)}, ${pluralize(batchCount, 'batch', 'batches')}, ${pluralize(entryCount, 'entry', 'entries')}, ${pluralize(regionCount, 'region')}`,
     ...findings.map(
       ({ severity, code, path, offset, detail }) => `${severity}: ${code} ${path} at ${offset}: ${detail}`,
     ),
     ...holes.map(({ regionId, lastGoodIndex }) => `region ${regionId}: valid up to index ${lastGoodIndex}`),
-    errors + warnings === 0 ? 'ok' : `${counted(errors, 'error')}, ${counted(warnings, 'warning')}`,
+    errors + warnings === 0 ? 'ok' : `${pluralize(errors, 'error')}, ${pluralize(warnings, 'warning')}`,
   ]
   return `${lines.join('\n')}\n`
 }

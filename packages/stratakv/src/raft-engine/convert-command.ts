@@ -1,6 +1,6 @@
 import { convertLog } from '@stratakv/raft-engine/tools'
 import { Command, Option } from 'commander'
-import { counted, type LogFlags, logExitCodes, mebibytes, runOnLog, withLogFlags } from './log-command.ts'
+import { type LogFlags, logExitCodes, mebibytes, pluralize, runOnLog, withLogFlags } from './log-command.ts'
 
 interface ConvertFlags extends LogFlags {
   readonly formatVersion: '1' | '2'
@@ -25,14 +25,14 @@ export function convertCommand(): Command {
       runOnLog(path, flags, async (deps, options) => {
         const version = flags.formatVersion === '1' ? 1 : 2
         const report = await convertLog(deps, { ...options, target, version })
-        const { fileCount, batchCount, bytes, leftOutCount } = report
-        const leftOut = leftOutCount === 0 ? '' : `, ${leftOutCount} in incomplete atomic groups skipped`
+        const { fileCount, batchCount, bytes, skippedCount } = report
+        const skipped = skippedCount === 0 ? '' : `, ${skippedCount} in incomplete atomic groups skipped`
         process.stdout.write(
           flags.json
             ? `${JSON.stringify({ path, target, version, ...report })}\n`
-            : `${target}: version ${version}, ${counted(fileCount, 'file')}, ${mebibytes(bytes)}, ${counted(batchCount, 'batch', 'batches')}${leftOut}; verified against ${path}\n`,
+            : `${target}: version ${version}, ${pluralize(fileCount, 'file')}, ${mebibytes(bytes)}, ${pluralize(batchCount, 'batch', 'batches')}${skipped}; verified against ${path}\n`,
         )
-        return logExitCodes.fine
+        return logExitCodes.ok
       }),
     )
 }

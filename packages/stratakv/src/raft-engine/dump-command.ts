@@ -2,7 +2,7 @@ import type { RegionId } from '@stratakv/core'
 import { type DumpRecord, dumpLog } from '@stratakv/raft-engine/tools'
 import { Command } from 'commander'
 import { FlagValueError } from '../flag-value.ts'
-import { counted, hexOf, type LogFlags, logExitCodes, runOnLog, withLogFlags } from './log-command.ts'
+import { hexOf, type LogFlags, logExitCodes, pluralize, runOnLog, withLogFlags } from './log-command.ts'
 import { TextOutput } from './text-output.ts'
 
 interface DumpFlags extends LogFlags {
@@ -24,18 +24,18 @@ export function dumpCommand(): Command {
     .action((path: string, flags: DumpFlags) =>
       runOnLog(path, flags, async (deps, options) => {
         const output = new TextOutput(process.stdout)
-        const regions = flags.regions === undefined ? undefined : regionsOf(flags.regions)
-        let exitCode: number = logExitCodes.fine
+        const regions = flags.regions === undefined ? undefined : parseRegionIds(flags.regions)
+        let exitCode: number = logExitCodes.ok
         // The printed records already show progress.
-        const { onProgress: _, ...quiet } = options
+        const { onProgress: _, ...withoutProgress } = options
         const dump = dumpLog(deps, {
-          ...quiet,
+          ...withoutProgress,
           payloads: flags.payloads ?? false,
           ...(regions === undefined ? {} : { regions }),
         })
         for await (const record of dump) {
           if (record.type === 'fault') exitCode = logExitCodes.findings
-          await output.write(`${flags.json ? JSON.stringify(record, hexInJson) : dumpText(record)}\n`)
+          await output.write(`${flags.json ? JSON.stringify(record, hexInJson) : formatDumpRecord(record)}\n`)
           if (output.isClosed) break
         }
         await output.flush()
@@ -45,7 +45,7 @@ export function dumpCommand(): Command {
 }
 
 /** @throws FlagValueError */
-function regionsOf(text: string): RegionId[] {
+function parseRegionIds(text: string): RegionId[] {
   const ids = text.split(',').map((id) => (/^\d{1,16}$/.test(id) ? Number(id) : Number.NaN))
   if (!ids.every(Number.isSafeInteger)) throw new FlagValueError('--regions', text, 'region IDs such as 1,2,3')
   return ids
@@ -56,22 +56,22 @@ function hexInJson(_: string, value: unknown): unknown {
 }
 
 /** Formats one record as one line. */
-export function dumpText(record: DumpRecord): string {
+function formatDumpRecord(record: DumpRecord): string {
   if (record.type === 'file') {
     const { path, queue, seq, version, sizeBytes } = record
-    return `${path}: ${queue} file ${seq}, version ${version}, ${counted(sizeBytes, 'byte')}`
+    return `${path}: ${queue} file ${seq}, version ${version}, ${pluralize(sizeBytes, 'byte')}`
   }
-  return `  ${String(record.offset).padStart(10)}  ${itemText(record)}`
+  return `  ${String(record.offset).padStart(10)}  ${formatItem(record)}`
 }
 
-function itemText(record: Exclude<DumpRecord, { type: 'file' }>): string {
+function formatItem(record: Exclude<DumpRecord, { type: 'file' }>): string {
   switch (record.type) {
     case 'entries': {
       const { regionId, firstIndex, count, bytes, compression, payloads = [] } = record
       const stored = compression === 'none' ? '' : `, ${compression}`
       const span = count === 1 ? `entry ${firstIndex}` : `entries ${firstIndex} to ${firstIndex + count - 1}`
       const hex = payloads.map((payload) => ` ${hexOf(payload)}`).join('')
-      return `region ${regionId}: ${span}, ${counted(bytes, 'byte')}${stored}${hex}`
+      return `region ${regionId}: ${span}, ${pluralize(bytes, 'byte')}${stored}${hex}`
     }
     case 'clean':
       return `region ${record.regionId}: clean`

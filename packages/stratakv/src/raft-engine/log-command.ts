@@ -11,12 +11,12 @@ export interface LogFlags {
 }
 
 /** Exit codes. Scripts depend on them, so they must not change. `findings`: the log has problems or pending repairs. */
-export const logExitCodes = { fine: 0, findings: 1, failed: 2, interrupted: 130 } as const
+export const logExitCodes = { ok: 0, findings: 1, failed: 2, interrupted: 130 } as const
 
 export function withLogFlags(command: Command): Command {
   return command
     .argument('<path>', 'the log directory, or one of its files')
-    .option('--spill-dir <folder>', 'the spill directory of the log, if any')
+    .option('--spill-dir <dir>', 'the spill directory of the log, if any')
 }
 
 /**
@@ -38,7 +38,7 @@ export async function runOnLog(
       { fileSystem: createNodeFileSystem() },
       {
         paths: flags.spillDir === undefined ? [path] : [path, flags.spillDir],
-        onProgress: (progress) => line.show(progressText(progress)),
+        onProgress: (progress) => line.show(formatProgress(progress)),
         signal: abort.signal,
       },
     )
@@ -46,13 +46,13 @@ export async function runOnLog(
   } catch (error) {
     line.end()
     process.exitCode = abort.signal.aborted ? logExitCodes.interrupted : logExitCodes.failed
-    tellFailure(path, flags, abort.signal.aborted ? 'interrupted' : error)
+    printFailure(path, flags, abort.signal.aborted ? 'interrupted' : error)
   } finally {
     for (const name of signals) process.off(name, interrupt)
   }
 }
 
-function tellFailure(path: string, flags: LogFlags, error: unknown): void {
+function printFailure(path: string, flags: LogFlags, error: unknown): void {
   const text = error instanceof StrataError ? error.message : error instanceof Error ? error.stack : String(error)
   if (flags.json) {
     const code = error instanceof StrataError ? error.code : error === 'interrupted' ? 'INTERRUPTED' : 'UNEXPECTED'
@@ -62,7 +62,7 @@ function tellFailure(path: string, flags: LogFlags, error: unknown): void {
 }
 
 /** Formats progress as `read: 12.3 MiB of 45.6 MiB (26%)`. */
-export function progressText({ phase, doneBytes, totalBytes }: LogToolProgress): string {
+function formatProgress({ phase, doneBytes, totalBytes }: LogToolProgress): string {
   const percent = totalBytes === 0 ? 100 : Math.floor((100 * doneBytes) / totalBytes)
   return `${phase}: ${mebibytes(doneBytes)} of ${mebibytes(totalBytes)} (${percent}%)`
 }
@@ -77,6 +77,6 @@ export function hexOf(bytes: Uint8Array): string {
 }
 
 /** Formats a count with its noun: `1 entry`, `2 entries`. */
-export function counted(count: number, one: string, more = `${one}s`): string {
+export function pluralize(count: number, one: string, more = `${one}s`): string {
   return `${count} ${count === 1 ? one : more}`
 }

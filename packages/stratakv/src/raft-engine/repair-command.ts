@@ -12,7 +12,7 @@ import { type LogFlags, logExitCodes, runOnLog, withLogFlags } from './log-comma
 
 interface RepairFlags extends LogFlags {
   readonly rule: readonly string[]
-  readonly damage: 'cut' | 'skip'
+  readonly onCorruption: 'cut' | 'skip'
   readonly apply?: boolean
 }
 
@@ -28,7 +28,7 @@ export function repairCommand(): Command {
     )
     .addOption(
       new Option(
-        '--damage <way>',
+        '--on-corruption <action>',
         'how to handle a corrupted batch: cut truncates the file there, skip drops only that batch',
       )
         .choices(['cut', 'skip'])
@@ -41,41 +41,43 @@ export function repairCommand(): Command {
       `
 A rule is CASE:VERDICT. Cases: hole (entries after a gap in the indexes of their region), overlap (entries that replace others), below-first
 (entries before the first one of the region), entries (any), compact, clean. Verdicts: keep, drop-incoming (the new entries), drop-existing
-(the entries that the region had before). Holes need a rule. Everything else is kept if no rule fits.
+(the region's existing entries). Holes require a rule. Everything else is kept if no rule matches.
 
-Exit code: 0 nothing to do, or done; 1 there are repairs to make or to decide about; 2 the repair failed.
+Exit codes: 0 repaired, or nothing to repair; 1 repairs are pending or need a rule; 2 the repair failed.
 `,
     )
     .action((path: string, flags: RepairFlags) =>
       runOnLog(path, flags, async (deps, options) => {
         const rules = flags.rule.map(parseRepairRule)
-        const plan = await planRepair(deps, { ...options, rules, damage: flags.damage })
+        const plan = await planRepair(deps, { ...options, rules, onCorruption: flags.onCorruption })
         const isResolved = plan.unresolved.length === 0
         const report = flags.apply && isResolved ? await applyRepair(deps, plan, options) : undefined
         process.stdout.write(
-          flags.json ? `${JSON.stringify({ path, ...plan, ...report })}\n` : repairText(plan, report),
+          flags.json ? `${JSON.stringify({ path, ...plan, ...report })}\n` : formatRepair(plan, report),
         )
         const isDone = isResolved && ((plan.files.length === 0 && plan.setAside.length === 0) || report !== undefined)
-        return isDone ? logExitCodes.fine : logExitCodes.findings
+        return isDone ? logExitCodes.ok : logExitCodes.findings
       }),
     )
 }
 
 /** Formats the plan and its result as human-readable text that ends in a newline. */
-export function repairText({ files, setAside, unresolved }: RepairPlan, report: RepairReport | undefined): string {
+function formatRepair({ files, setAside, unresolved }: RepairPlan, report: RepairReport | undefined): string {
   const lines = [
     ...files.flatMap(({ file, actions }) =>
-      actions.map((action) => `${file.path} at ${action.offset}: ${actionText(action)}`),
+      actions.map((action) => `${file.path} at ${action.offset}: ${formatAction(action)}`),
     ),
-    ...setAside.map(({ path }) => `${path}: rename the file (the next file is missing, or its sequence number is duplicated)`),
-    ...unresolved.map(holeText),
+    ...setAside.map(
+      ({ path }) => `${path}: rename the file (the next file is missing, or its sequence number is duplicated)`,
+    ),
+    ...unresolved.map(formatHole),
     ...(report?.changed ?? []).map(({ path, backup }) => `modified ${path}, original saved as ${backup}`),
     summaryOf(files.length + setAside.length, unresolved.length, report !== undefined),
   ]
   return `${lines.join('\n')}\n`
 }
 
-const actionWords = {
+const actionLabels = {
   empty: 'empty the file',
   cut: 'truncate',
   skip: 'skip',
@@ -84,12 +86,12 @@ const actionWords = {
   'drop-existing': 'drop the existing entries',
 } as const
 
-function actionText(action: RepairAction): string {
+function formatAction(action: RepairAction): string {
   const bytes = 'lengthBytes' in action ? ` ${action.lengthBytes} bytes` : ''
-  return `${actionWords[action.kind]}${bytes} (${action.detail})`
+  return `${actionLabels[action.kind]}${bytes} (${action.detail})`
 }
 
-function holeText({ regionId, lastGoodIndex, nextIndex, path, offset }: LogHole): string {
+function formatHole({ regionId, lastGoodIndex, nextIndex, path, offset }: LogHole): string {
   return `${path} at ${offset}: region ${regionId} has a hole between indexes ${lastGoodIndex} and ${nextIndex}: add a rule, such as --rule 'hole:drop-incoming regions=${regionId}'`
 }
 

@@ -5,7 +5,7 @@ import {
   checkStressOptions,
   type StressOptions,
   type StressReport,
-  type StressSide,
+  type StressRoleStats,
   stressRaftLog,
 } from '@stratakv/raft-engine/tools'
 import { parseDuration, parseSize } from '@stratakv/server'
@@ -13,13 +13,13 @@ import { Command, Option } from 'commander'
 import { runInterruptibly } from '../backup-flags.ts'
 import { FlagValueError } from '../flag-value.ts'
 import { ProgressLine } from '../progress-line.ts'
-import { counted, mebibytes } from './log-command.ts'
+import { mebibytes, pluralize } from './log-command.ts'
 
 type StressFlags = Readonly<Record<string, string | boolean | undefined>>
 
 /** The directory already contains a log, and `--reuse-data` was not given. */
-export class LogInTheWayError extends StrataError {
-  readonly code = 'STRATAKV_LOG_IN_THE_WAY'
+class LogExistsError extends StrataError {
+  readonly code = 'STRATAKV_LOG_EXISTS'
   readonly directory: string
   constructor(directory: string) {
     super(`${directory} already contains a log: use another directory, or pass --reuse-data to append to it`)
@@ -31,7 +31,7 @@ export class LogInTheWayError extends StrataError {
 export function stressCommand(): Command {
   return new Command('stress')
     .description('Benchmark a disk with a Raft log read and write workload.')
-    .argument('<folder>', 'a new or empty directory; the log is kept afterwards')
+    .argument('<dir>', 'a new or empty directory; the log is kept afterwards')
     .option('--time <duration>', 'test duration', '60s')
     .option('--batches <count>', 'stop after this many batches')
     .option('--regions <count>', 'number of regions', '5')
@@ -61,14 +61,18 @@ export function stressCommand(): Command {
     .option('--force-compact-factor <ratio>', "fraction of a region's entries dropped by a forced compaction", '0.5')
     .option('--reuse-data', 'append to the existing log in the directory')
     .option('--target-file-size <size>', 'engine option: target size of a log file', '128MiB')
-    .option(
-      '--purge-threshold <size>',
-      'engine option: log size at which old files are purged',
-      '10GiB',
-    )
+    .option('--purge-threshold <size>', 'engine option: log size at which old files are purged', '10GiB')
     .option('--purge-rewrite-threshold <size>', 'engine option: purge threshold of the rewrite queue', '1GiB')
-    .option('--purge-rewrite-garbage-ratio <ratio>', 'engine option: garbage ratio at which the rewrite queue is purged', '0.6')
-    .option('--compression-threshold <size>', 'engine option: minimum batch size to compress; 0 disables compression', '8KiB')
+    .option(
+      '--purge-rewrite-garbage-ratio <ratio>',
+      'engine option: garbage ratio at which the rewrite queue is purged',
+      '0.6',
+    )
+    .option(
+      '--compression-threshold <size>',
+      'engine option: minimum batch size to compress; 0 disables compression',
+      '8KiB',
+    )
     .addOption(new Option('--format-version <version>', 'version of the file format').choices(['1', '2']).default('2'))
     .option('--no-log-recycle', 'delete old files instead of recycling them')
     .option('--json', 'print the result as one JSON object')
@@ -82,7 +86,7 @@ function runStress(directory: string, flags: StressFlags): Promise<void> {
     const stress = stressOptionsOf(flags)
     checkStressOptions(stress)
     const engineOptions = engineOptionsOf(flags)
-    if (flags.reuseData !== true && (await holdsLog(fileSystem, directory))) throw new LogInTheWayError(directory)
+    if (flags.reuseData !== true && (await containsLog(fileSystem, directory))) throw new LogExistsError(directory)
     await fileSystem.createDirectory(directory)
     const engine = await openRaftEngine({ fileSystem, clock }, { directory, ...engineOptions })
     const line = new ProgressLine(process.stderr, clock)
@@ -94,11 +98,11 @@ function runStress(directory: string, flags: StressFlags): Promise<void> {
           ...stress,
           signal,
           onProgress: ({ elapsedMs, batchCount }) =>
-            line.show(`${(elapsedMs / 1000).toFixed(0)} s: ${counted(batchCount, 'batch', 'batches')}`),
+            line.show(`${(elapsedMs / 1000).toFixed(0)} s: ${pluralize(batchCount, 'batch', 'batches')}`),
         },
       )
       line.end()
-      process.stdout.write(flags.json ? `${JSON.stringify({ folder: directory, ...report })}\n` : stressText(report))
+      process.stdout.write(flags.json ? `${JSON.stringify({ directory, ...report })}\n` : formatStressReport(report))
     } finally {
       line.end()
       await engine.close()
@@ -123,7 +127,7 @@ function stressOptionsOf(flags: StressFlags): StressOptions {
     payloads: flags.payloads === 'repeated' ? 'repeated' : 'unique',
     purgeIntervalMs: durationOf(flags, 'purgeInterval'),
     ...(flags.compactCount === undefined ? {} : { compactCount: numberOf(flags, 'compactCount') }),
-    compactFactor: partOf(flags, 'forceCompactFactor'),
+    compactFactor: ratioOf(flags, 'forceCompactFactor'),
   }
 }
 
@@ -134,14 +138,14 @@ function engineOptionsOf(flags: StressFlags) {
     targetFileSize: sizeOf(flags, 'targetFileSize'),
     purgeThreshold: sizeOf(flags, 'purgeThreshold'),
     purgeRewriteThreshold: sizeOf(flags, 'purgeRewriteThreshold'),
-    purgeRewriteGarbageRatio: partOf(flags, 'purgeRewriteGarbageRatio'),
+    purgeRewriteGarbageRatio: ratioOf(flags, 'purgeRewriteGarbageRatio'),
     batchCompressionThreshold: sizeOf(flags, 'compressionThreshold'),
     formatVersion: isFirstVersion ? 1 : 2,
     enableLogRecycle: !isFirstVersion && flags.logRecycle !== false,
   } as const
 }
 
-async function holdsLog(fileSystem: FileSystem, directory: string): Promise<boolean> {
+async function containsLog(fileSystem: FileSystem, directory: string): Promise<boolean> {
   if ((await fileSystem.stat(directory)) === undefined) return false
   return (await fileSystem.list(directory)).some(({ name }) => parseFileName(name) !== undefined)
 }
@@ -150,33 +154,33 @@ function flagOf(name: string): string {
   return `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
 }
 
-function parsedOf<T>(flags: StressFlags, name: string, takes: string, parse: (text: string) => T | undefined): T {
+function parseFlag<T>(flags: StressFlags, name: string, expected: string, parse: (text: string) => T | undefined): T {
   const text = String(flags[name])
   const value = parse(text)
-  if (value === undefined) throw new FlagValueError(flagOf(name), text, takes)
+  if (value === undefined) throw new FlagValueError(flagOf(name), text, expected)
   return value
 }
 
 function numberOf(flags: StressFlags, name: string): number {
-  return parsedOf(flags, name, 'an integer', (text) => (/^\d{1,10}$/.test(text) ? Number(text) : undefined))
+  return parseFlag(flags, name, 'an integer', (text) => (/^\d{1,10}$/.test(text) ? Number(text) : undefined))
 }
 
-function partOf(flags: StressFlags, name: string): number {
-  return parsedOf(flags, name, 'a number such as 0.5', (text) =>
+function ratioOf(flags: StressFlags, name: string): number {
+  return parseFlag(flags, name, 'a number such as 0.5', (text) =>
     /^\d+(\.\d+)?$/.test(text) ? Number(text) : undefined,
   )
 }
 
 function sizeOf(flags: StressFlags, name: string): number {
-  return parsedOf(flags, name, 'a size such as 64MiB', (text) => (/^\d+$/.test(text) ? Number(text) : parseSize(text)))
+  return parseFlag(flags, name, 'a size such as 64MiB', (text) => (/^\d+$/.test(text) ? Number(text) : parseSize(text)))
 }
 
 function durationOf(flags: StressFlags, name: string): number {
-  return parsedOf(flags, name, 'a duration such as 10s', parseDuration)
+  return parseFlag(flags, name, 'a duration such as 10s', parseDuration)
 }
 
 /** Formats the report as human-readable text that ends in a newline. */
-export function stressText({ elapsedMs, write, read, payloadBytes, writtenBytes, purge }: StressReport): string {
+function formatStressReport({ elapsedMs, write, read, payloadBytes, writtenBytes, purge }: StressReport): string {
   const seconds = elapsedMs / 1000
   const lines = [
     `${seconds.toFixed(1)} s`,
@@ -184,12 +188,12 @@ export function stressText({ elapsedMs, write, read, payloadBytes, writtenBytes,
     ...(read.latency.count === 0 ? [] : sideLines('read', 'entries', read)),
     `payloads  ${mebibytes(payloadBytes)}, ${mebibytes(payloadBytes / seconds)}/s`,
     `log       ${mebibytes(writtenBytes)}, ${mebibytes(writtenBytes / seconds)}/s`,
-    `purge     ${counted(purge.count, 'time')}, max ${purge.maxMs.toFixed(1)} ms, ${counted(purge.compactedCount, 'compaction')}`,
+    `purge     ${pluralize(purge.count, 'time')}, max ${purge.maxMs.toFixed(1)} ms, ${pluralize(purge.compactedCount, 'compaction')}`,
   ]
   return `${lines.join('\n')}\n`
 }
 
-function sideLines(what: string, unit: string, { latency, perSecond, fairness }: StressSide): string[] {
+function sideLines(what: string, unit: string, { latency, perSecond, fairness }: StressRoleStats): string[] {
   const { minUs, avgUs, p50Us, p90Us, p95Us, p99Us, p999Us, maxUs } = latency
   const us = Object.entries({
     min: minUs,

@@ -7,7 +7,7 @@ interface Word {
 const wordPattern = /"((?:[^"\\]|\\.)*)"?|'([^']*)'?|\S+/g
 
 /** Splits a line like a shell: quotes preserve spaces. Backslashes are kept, because keys use them for escapes. */
-export function wordsOf(line: string): Word[] {
+export function splitWords(line: string): Word[] {
   return [...line.matchAll(wordPattern)].map(({ 0: plain, 1: double, 2: single, index }) => ({
     text: double?.replaceAll('\\"', '"') ?? single ?? plain,
     start: index,
@@ -15,15 +15,15 @@ export function wordsOf(line: string): Word[] {
 }
 
 /** The word being completed: a command if it is first on the line, otherwise a key. */
-export interface Unfinished {
+export interface PartialWord {
   readonly kind: 'command' | 'key'
   readonly text: string
   /** The word as it was typed, with its quotes. */
   readonly typed: string
 }
 
-export function unfinishedWord(line: string): Unfinished {
-  const words = wordsOf(line)
+export function partialWord(line: string): PartialWord {
+  const words = splitWords(line)
   const last = words.at(-1)
   const typed = last === undefined ? '' : line.slice(last.start)
   const isQuoted = /^["']/.test(typed)

@@ -6,7 +6,7 @@ import { Command, CommanderError } from 'commander'
 import { dataCommands } from '../data/data-commands.ts'
 import { KeyAccess, type KeyMode } from '../data/key-access.ts'
 import { readHistory, saveHistory } from './shell-history.ts'
-import { quoted, unfinishedWord, wordsOf } from './shell-line.ts'
+import { partialWord, quoted, splitWords } from './shell-line.ts'
 
 export interface ShellDeps {
   readonly client: TikvClient
@@ -24,14 +24,14 @@ export interface ShellOptions {
 }
 
 /** Maximum number of keys offered as completions. */
-const maxOfferedKeys = 50
+const maxCompletions = 50
 
 /** Reads commands line by line until the input ends. */
 export class Shell {
   readonly #deps: ShellDeps
   readonly #options: ShellOptions
   #keys: KeyAccess
-  #isOver = false
+  #isExiting = false
   #failureCount = 0
 
   constructor(deps: ShellDeps, options: ShellOptions) {
@@ -63,15 +63,15 @@ export class Shell {
     }
     prompt()
     for await (const line of lines) {
-      await this.#take(wordsOf(line).map(({ text }) => text))
-      if (this.#isOver) break
+      await this.#execute(splitWords(line).map(({ text }) => text))
+      if (this.#isExiting) break
       prompt()
     }
     lines.close()
     return this.#failureCount
   }
 
-  async #take(words: readonly string[]): Promise<void> {
+  async #execute(words: readonly string[]): Promise<void> {
     if (words.length === 0 || words[0]!.startsWith('#')) return
     try {
       await this.#commands().parseAsync([...words], { from: 'user' })
@@ -98,12 +98,12 @@ export class Shell {
       ...dataCommands({
         run: (_, work) => work(this.#keys),
         print: (line) => output.write(`${line}\n`),
-        remark: (line) => errors.write(`${line}\n`),
+        printNotice: (line) => errors.write(`${line}\n`),
       }),
       switchTo('txn', 'Switch to transactional keys.'),
       switchTo('raw', 'Switch to raw keys.'),
       new Command('exit').description('Exit the shell (or press Ctrl-D).').action(() => {
-        this.#isOver = true
+        this.#isExiting = true
       }),
     ]
     const shell = new Command().helpOption(false)
@@ -119,14 +119,14 @@ export class Shell {
 
   /** Returns the completions for the last word, and that word. */
   async #complete(line: string): Promise<[string[], string]> {
-    const { kind, text, typed } = unfinishedWord(line)
+    const { kind, text, typed } = partialWord(line)
     const names = [...this.#commands().commands.map((command) => command.name()), 'help']
     if (kind === 'command') return [names.filter((name) => name.startsWith(text)).map((name) => `${name} `), typed]
     try {
       const prefix = fromEscapedText(text)
-      const wish = { limit: maxOfferedKeys, reverse: false, keysOnly: true }
+      const scanOptions = { limit: maxCompletions, reverse: false, keysOnly: true }
       const found: string[] = []
-      for await (const { key } of this.#keys.scan({ prefix }, wish)) found.push(`${quoted(toEscapedText(key))} `)
+      for await (const { key } of this.#keys.scan({ prefix }, scanOptions)) found.push(`${quoted(toEscapedText(key))} `)
       return [found, typed]
     } catch {
       // An incomplete escape sequence or an unreachable cluster yields no completions.

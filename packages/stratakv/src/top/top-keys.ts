@@ -1,12 +1,12 @@
-import { columnCountOf, type TopChoice, topTables } from './top-text.ts'
+import { columnCountOf, type TopSelection, topTables } from './top-render.ts'
 
 /** Rows are sorted by traffic by default. */
-export const firstChoice: TopChoice = { table: 'stores', column: 1 }
+export const defaultSelection: TopSelection = { table: 'stores', column: 1 }
 
 export const topHelp = 'Tab or 1 2 3: stores, commands, regions   < >: sort by another column   q: quit'
 
 /** Splits terminal input into key presses. Arrow keys are three characters, and fast typing arrives in one chunk. */
-export function keysIn(text: string): string[] {
+export function parseKeys(text: string): string[] {
   const keys: string[] = []
   for (let at = 0; at < text.length; ) {
     const length = text.startsWith('\u001b[', at) ? 3 : 1
@@ -17,9 +17,9 @@ export function keysIn(text: string): string[] {
 }
 
 /** Applies a key press to the selection. Returns `quit` to exit. Unbound keys have no effect. */
-export function afterKey(choice: TopChoice, key: string): TopChoice | 'quit' {
-  const { table, column } = choice
-  const turn = (by: number) => {
+export function handleKey(selection: TopSelection, key: string): TopSelection | 'quit' {
+  const { table, column } = selection
+  const shiftColumn = (by: number) => {
     const columnCount = columnCountOf(table)
     return { table, column: (column + by + columnCount) % columnCount }
   }
@@ -36,11 +36,11 @@ export function afterKey(choice: TopChoice, key: string): TopChoice | 'quit' {
       return { table: topTables[Number(key) - 1]!, column: 1 }
     case '>':
     case '\u001b[C':
-      return turn(1)
+      return shiftColumn(1)
     case '<':
     case '\u001b[D':
-      return turn(-1)
+      return shiftColumn(-1)
     default:
-      return choice
+      return selection
   }
 }

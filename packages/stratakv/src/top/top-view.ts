@@ -1,4 +1,4 @@
-import type { ClusterMeasure, RegionMeasure, StoreMeasure } from './cluster-measure.ts'
+import type { ClusterSample, RegionSample, StoreSample } from './cluster-sample.ts'
 import type { Sample } from './metrics-text.ts'
 
 /** Cluster activity between two samples, as printed by `stratakv top --json`. Unknown values are omitted. */
@@ -12,7 +12,7 @@ export interface TopView {
   readonly waitingCount: number
   readonly stores: readonly StoreRow[]
   readonly commands: readonly CommandRow[]
-  readonly regions: readonly RegionMeasure[]
+  readonly regions: readonly RegionSample[]
 }
 
 export interface StoreRow {
@@ -42,7 +42,7 @@ export interface CommandRow {
 const duration = 'tikv_grpc_msg_duration_seconds'
 
 /** @param before an earlier sample of the same cluster */
-export function topView(before: ClusterMeasure, after: ClusterMeasure): TopView {
+export function topView(before: ClusterSample, after: ClusterSample): TopView {
   const seconds = (after.takenAt - before.takenAt) / 1000
   const earlier = new Map(before.stores.map((store) => [store.id, store]))
   const changes = after.stores.map((store) => changeOf(earlier.get(store.id), store))
@@ -69,7 +69,7 @@ export function topView(before: ClusterMeasure, after: ClusterMeasure): TopView 
 }
 
 function storeRow(
-  { metrics, ...store }: StoreMeasure,
+  { metrics, ...store }: StoreSample,
   change: readonly Sample[] | undefined,
   seconds: number,
 ): StoreRow {
@@ -101,7 +101,7 @@ function latency(change: readonly Sample[], seconds: number): { commandsPerSecon
 }
 
 /** Returns the increase of each metric, or `undefined` if the store returned no metrics or has restarted. */
-function changeOf(before: StoreMeasure | undefined, after: StoreMeasure): readonly Sample[] | undefined {
+function changeOf(before: StoreSample | undefined, after: StoreSample): readonly Sample[] | undefined {
   if (before === undefined || typeof before.metrics === 'string' || typeof after.metrics === 'string') return undefined
   const known = new Map(before.metrics.map((sample) => [keyOf(sample), sample.value]))
   const change = after.metrics.map((sample) => ({ ...sample, value: sample.value - (known.get(keyOf(sample)) ?? 0) }))

@@ -1,9 +1,9 @@
-import { CallRefusedError, ChangesUnavailableError } from '@stratakv/client'
+import { CallRejectedError, ChangesUnavailableError } from '@stratakv/client'
 import { expect, it, onTestFinished } from 'vitest'
-import { movingNode } from './moving-node.ts'
+import { startMigratingNode } from './migrating-node.ts'
 
 it('an API V1 feed fails at the migration, and a new feed continues from its checkpoint', async () => {
-  const { clock, node, migration, settle, close } = await movingNode(1)
+  const { clock, node, migration, settle, close } = await startMigratingNode(1)
   onTestFinished(close)
   const changes = node.changes({ prefix: 'city/' })
   let from = 0n
@@ -19,7 +19,7 @@ it('an API V1 feed fails at the migration, and a new feed continues from its che
   await settle(migration.commit())
   await settle(migration.awaitFinished())
   await settle(node.txn((txn) => txn.put('city/ulm', '1')))
-  expect(await settle(failure)).toBeInstanceOf(CallRefusedError)
+  expect(await settle(failure)).toBeInstanceOf(CallRejectedError)
   await expect(settle(consume())).rejects.toThrow(ChangesUnavailableError)
   const { value } = await settle(node.changes({ from, prefix: 'city/' })[Symbol.asyncIterator]().next())
   expect(new TextDecoder().decode(value.key)).toBe('city/ulm')

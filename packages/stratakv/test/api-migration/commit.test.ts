@@ -1,29 +1,35 @@
-import { enter, moveStateName, noMove, readMoveState, storeReportName } from '@stratakv/api-v2'
+import {
+  enterPhase,
+  initialMigrationState,
+  migrationStateName,
+  parseMigrationState,
+  storeReportName,
+} from '@stratakv/api-v2'
 import { createMemoryClusterRecords } from '@stratakv/memory'
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { storeMeta } from '../../../pd-scheduler/test/sample-driver.ts'
 import { ApiMigration } from '../../src/api-migration/api-migration.ts'
 
-const state = enter(noMove, 'copying')
+const state = enterPhase(initialMigrationState, 'copying')
 
 it('reports active API V1 clients immediately, without waiting for the copy', async () => {
   const records = createMemoryClusterRecords()
-  await records.replace(moveStateName, 0, JSON.stringify(state))
+  await records.replace(migrationStateName, 0, JSON.stringify(state))
   const v1Callers = [{ address: '10.0.0.7:5511', silentSeconds: 3 }]
   const report = { step: state.step, done: [], v1Callers, obstacles: [], watchedSeconds: 60, waitingCount: 0 }
   await records.replace(storeReportName(1), 0, JSON.stringify(report))
   const migration = new ApiMigration({
-    ...{ clock: simulatedClock(), records, keepBorders: async () => {}, onProgress() {} },
+    ...{ clock: simulatedClock(), records, enforceBoundaries: async () => {}, onProgress() {} },
     placementDriver: { stores: async () => [storeMeta(1)] },
   })
-  await expect(migration.commit()).rejects.toThrow('10.0.0.7:5511 sent a request of API V1 to store 1, 3 s ago')
+  await expect(migration.commit()).rejects.toThrow('10.0.0.7:5511 sent an API V1 request to store 1, 3 s ago')
 })
 
 it('does not commit until every store is reachable and has copied its keys', async () => {
   const clock = simulatedClock()
   const records = createMemoryClusterRecords()
-  await records.replace(moveStateName, 0, JSON.stringify(state))
+  await records.replace(migrationStateName, 0, JSON.stringify(state))
   const revisions = new Map<number, number>()
   let watchedSeconds = 60
   const report = async (id: number, done: readonly (readonly [string, string])[]) => {
@@ -33,9 +39,9 @@ it('does not commit until every store is reachable and has copied its keys', asy
     const [record] = await records.read(storeReportName(id))
     revisions.set(id, record!.revision)
   }
-  const phase = async () => readMoveState((await records.read(moveStateName))[0]!.text).phase
+  const phase = async () => parseMigrationState((await records.read(migrationStateName))[0]!.text).phase
   const migration = new ApiMigration({
-    ...{ clock, records, keepBorders: async () => {}, onProgress() {} },
+    ...{ clock, records, enforceBoundaries: async () => {}, onProgress() {} },
     placementDriver: { stores: async () => [storeMeta(1), storeMeta(2)] },
   })
   await report(1, [['', '6d']])

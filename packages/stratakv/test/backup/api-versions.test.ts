@@ -58,13 +58,13 @@ describe('a backup records its API version', () => {
       const { restore } = await backupOf(source)
       for (const to of ['V1', 'V1TTL', 'V2, shop', 'V2, other'] as const) {
         const target = clusterOf(to, 8n)
-        const refusal = await restore(target).then(
+        const rejection = await restore(target).then(
           () => undefined,
           (error: unknown) => error,
         )
-        if (refusal !== undefined) expect(refusal).toBeInstanceOf(RestoreVersionError)
-        expect(target.pairsAt(target.now()).length).toBe(refusal === undefined ? 1 : 0)
-        outcomes.push(`${from} -> ${to}: ${refusal === undefined ? 'restored' : 'refused'}`)
+        if (rejection !== undefined) expect(rejection).toBeInstanceOf(RestoreVersionError)
+        expect(target.pairsAt(target.now()).length).toBe(rejection === undefined ? 1 : 0)
+        outcomes.push(`${from} -> ${to}: ${rejection === undefined ? 'restored' : 'rejected'}`)
       }
     }
     expect(outcomes).toEqual([
@@ -72,12 +72,12 @@ describe('a backup records its API version', () => {
       'V1 -> V1TTL: restored',
       'V1 -> V2, shop: restored',
       'V1 -> V2, other: restored',
-      'V1TTL -> V1: refused',
+      'V1TTL -> V1: rejected',
       'V1TTL -> V1TTL: restored',
       'V1TTL -> V2, shop: restored',
       'V1TTL -> V2, other: restored',
-      'V2, shop -> V1: refused',
-      'V2, shop -> V1TTL: refused',
+      'V2, shop -> V1: rejected',
+      'V2, shop -> V1TTL: rejected',
       'V2, shop -> V2, shop: restored',
       'V2, shop -> V2, other: restored',
     ])

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto'
 import { toHex } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
+import { decodeChecksummedJson, encodeChecksummedJson } from '../../src/backup/checksummed-json.ts'
 import { DataFileWriter, readDataFile } from '../../src/backup/data-file.ts'
-import { BackupDamagedError, BackupTooNewError } from '../../src/backup/errors.ts'
+import { BackupCorruptedError, BackupTooNewError } from '../../src/backup/errors.ts'
 import { dataFileName, decodeManifest, readManifest, writeManifest } from '../../src/backup/manifest.ts'
-import { decodeSealed, encodeSealed } from '../../src/backup/sealed-json.ts'
 import { bytesOfFile, checksum, newDisk, replaceFile } from '../support/backup-disk.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
@@ -125,7 +125,7 @@ describe('the manifest', () => {
 
   const fieldsOf = (changed: object) => {
     const { sha256: _, ...fields } = JSON.parse(goldenManifest)
-    return decodeSealed('/b/backup.json', bytes(encodeSealed({ ...fields, ...changed })))
+    return decodeChecksummedJson('/b/backup.json', bytes(encodeChecksummedJson({ ...fields, ...changed })))
   }
 
   it('of a newer version is rejected with the version number', () => {
@@ -150,7 +150,7 @@ describe('the manifest', () => {
     ]
     for (const [changed, says] of wrong) {
       const decode = () => decodeManifest('/b/backup.json', fieldsOf(changed))
-      expect(decode, JSON.stringify(changed)).toThrow(BackupDamagedError)
+      expect(decode, JSON.stringify(changed)).toThrow(BackupCorruptedError)
       expect(decode).toThrow(says)
     }
   })

@@ -2,16 +2,16 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ApiVersionMismatchError } from '@stratakv/client'
-import { systemClock, systemRandom } from '@stratakv/core'
+import { type KeyRange, systemClock, systemRandom } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { type Config, StorageNode } from '@stratakv/server'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { RestoreVersionError, TtlUnknownError } from '../../src/backup/errors.ts'
-import type { BackupMode, KeyRange } from '../../src/backup/manifest.ts'
+import type { BackupMode } from '../../src/backup/manifest.ts'
 import { defaultRestoreOptions, restoreBackup } from '../../src/backup/restore-backup.ts'
 import { takeBackup } from '../../src/backup/take-backup.ts'
 import { connectCluster, type KeyspaceFlags } from '../../src/cluster-connection.ts'
-import { checksum, wholeRange } from '../support/backup-disk.ts'
+import { checksum, fullRange } from '../support/backup-disk.ts'
 
 const tools = { clock: systemClock(), random: systemRandom(), fs: createNodeFileSystem(), checksum }
 const text = (bytes: Uint8Array | undefined) => bytes && new TextDecoder().decode(bytes)
@@ -48,7 +48,7 @@ interface BackupFlags extends KeyspaceFlags {
 }
 
 /** Backs up the way `stratakv backup` does. */
-async function backUp({ pd }: Served, name: string, { mode = 'raw', range = wholeRange, ...flags }: BackupFlags = {}) {
+async function backUp({ pd }: Served, name: string, { mode = 'raw', range = fullRange, ...flags }: BackupFlags = {}) {
   await using connection = await connectCluster(tools, [pd], undefined, flags)
   return await takeBackup(
     { ...tools, cluster: connection.cluster },
@@ -62,10 +62,10 @@ async function backUp({ pd }: Served, name: string, { mode = 'raw', range = whol
 /** Restores the way `stratakv restore` does. */
 async function restore({ pd }: Served, name: string, flags: KeyspaceFlags = {}) {
   await using connection = await connectCluster(tools, [pd], undefined, flags)
-  const folder = join(directory, name)
+  const backupPath = join(directory, name)
   return await restoreBackup(
     { ...tools, cluster: connection.cluster },
-    { ...defaultRestoreOptions, directory: folder, journalDirectory: folder },
+    { ...defaultRestoreOptions, directory: backupPath, journalDirectory: backupPath },
   )
 }
 
@@ -113,7 +113,7 @@ describe('an API V1 backup', () => {
     await using source = await serve({ 'server.status-addr': '' })
     await source.node.raw.put('k', 'v')
     await expect(backUp(source, 'raw')).rejects.toThrow(TtlUnknownError)
-    expect(await backUp(source, 'told', { ttl: false })).toMatchObject({ apiVersion: 'v1' })
+    expect(await backUp(source, 'explicit', { ttl: false })).toMatchObject({ apiVersion: 'v1' })
   })
 })
 

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createClient, type TikvClient } from '@stratakv/client'
-import { below, noTelemetry, systemClock, systemRandom } from '@stratakv/core'
+import { noTelemetry, randomBelow, systemClock, systemRandom } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
@@ -10,12 +10,12 @@ import { StorageNode } from '@stratakv/server'
 import { seededRandom } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ClientCluster } from '../../src/backup/client-cluster.ts'
-import { sumOf } from '../../src/backup/manifest.ts'
+import { totalSum } from '../../src/backup/manifest.ts'
 import type { Pair } from '../../src/backup/pair-sum.ts'
 import { defaultRestoreOptions, restoreBackup } from '../../src/backup/restore-backup.ts'
 import { takeBackup } from '../../src/backup/take-backup.ts'
 import { readPairs, verifyBackup } from '../../src/backup/verify-backup.ts'
-import { checksum, linesOf, wholeRange } from '../support/backup-disk.ts'
+import { checksum, fullRange, linesOf } from '../support/backup-disk.ts'
 
 const [clock, random, fs] = [systemClock(), systemRandom(), createNodeFileSystem()]
 
@@ -61,7 +61,7 @@ afterEach(() => rm(directory, { recursive: true }))
 const backupOptions = () => ({
   directory,
   mode: 'txn' as const,
-  range: wholeRange,
+  range: fullRange,
   version: '1.2.3',
   compress: true,
   maxFileBytes: 40_000,
@@ -91,11 +91,11 @@ describe('a live cluster', () => {
   const amountText = (amount: number) => `${amount}${' '.repeat(amount % 3 === 0 ? 400 : 0)}`
 
   /** Transfers money between accounts until it is stopped. */
-  async function transfer(client: TikvClient, seed: number, isOver: () => boolean): Promise<number> {
-    const dice = seededRandom(seed)
+  async function transfer(client: TikvClient, seed: number, isDone: () => boolean): Promise<number> {
+    const random = seededRandom(seed)
     let doneCount = 0
-    for (; !isOver(); doneCount++) {
-      const [from, to] = [account(below(dice, accountCount)), account(below(dice, accountCount))]
+    for (; !isDone(); doneCount++) {
+      const [from, to] = [account(randomBelow(random, accountCount)), account(randomBelow(random, accountCount))]
       if (from === to) continue
       await client.txn(async (txn) => {
         const [source, target] = await txn.batchGet([from, to])
@@ -112,10 +112,10 @@ describe('a live cluster', () => {
       for (let index = 0; index < accountCount; index++) txn.put(account(index), amountText(100))
       for (let index = 0; index < 2000; index++) txn.put(`filler ${index}`, `value ${index} `.repeat(10))
     })
-    let isOver = false
-    const writers = [1, 2, 3].map((seed) => transfer(source.client, seed, () => isOver))
+    let isDone = false
+    const writers = [1, 2, 3].map((seed) => transfer(source.client, seed, () => isDone))
     const manifest = await takeBackup({ fs, clock, random, checksum, cluster: source.cluster }, backupOptions())
-    isOver = true
+    isDone = true
     const transferCounts = await Promise.all(writers)
     expect(Math.min(...transferCounts)).toBeGreaterThan(0)
     expect(manifest.files.length).toBeGreaterThan(2)
@@ -147,12 +147,12 @@ describe('a live cluster', () => {
     source.cluster.scan = async function* (request) {
       for await (const batch of scan.call(source.cluster, request)) {
         // The request that a GC worker sends before it advances the safe point.
-        const asked = await source.placementDriver.updateServiceSafePoint(
+        const requested = await source.placementDriver.updateServiceSafePoint(
           'gc_worker',
           await source.client.timestamp(),
           Number.POSITIVE_INFINITY,
         )
-        lowest.push(asked.safePoint)
+        lowest.push(requested.safePoint)
         yield batch
       }
     }
@@ -192,7 +192,7 @@ describe('a live cluster', () => {
       { fs, clock, random, checksum, cluster: source.cluster },
       { ...backupOptions(), mode: 'raw' },
     )
-    const { count, bytes, crc64Xor } = sumOf(manifest)
+    const { count, bytes, crc64Xor } = totalSum(manifest)
     expect(await source.client.raw.checksum({})).toEqual({ pairCount: count, totalBytes: bytes, crc64Xor })
     await restoreBackup({ fs, clock, checksum, cluster: target.cluster }, restoreOptions())
     expect(await target.client.raw.checksum({})).toEqual({ pairCount: count, totalBytes: bytes, crc64Xor })

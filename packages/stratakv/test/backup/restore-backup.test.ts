@@ -2,7 +2,7 @@ import { toHex } from '@stratakv/core'
 import { forSeeds, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { BackupProgress } from '../../src/backup/backup-progress.ts'
-import { BackupDamagedError, RestoreMismatchError, TargetNotEmptyError } from '../../src/backup/errors.ts'
+import { BackupCorruptedError, RestoreMismatchError, TargetNotEmptyError } from '../../src/backup/errors.ts'
 import { RateLimit } from '../../src/backup/rate-limit.ts'
 import { defaultRestoreOptions, restoreBackup } from '../../src/backup/restore-backup.ts'
 import { takeBackup } from '../../src/backup/take-backup.ts'
@@ -89,7 +89,7 @@ describe('a restore', () => {
     bytes[bytes.length - 20]! ^= 1
     await replaceFile(disk, path, bytes)
     const target = new MemoryCluster(8n)
-    await expect(restore(target)).rejects.toThrow(BackupDamagedError)
+    await expect(restore(target)).rejects.toThrow(BackupCorruptedError)
     expect(target.writeCount).toBe(0)
   })
 
@@ -98,9 +98,9 @@ describe('a restore', () => {
     const [mine, other] = [source.pairsAt(source.now())[3]!.key, Uint8Array.of(0, 9, 9)]
     target.put(mine, Uint8Array.of(1))
     target.put(other, Uint8Array.of(2))
-    const refusal = restore(target)
-    await expect(refusal).rejects.toThrow(TargetNotEmptyError)
-    await expect(refusal).rejects.toThrow(toHex(other))
+    const rejection = restore(target)
+    await expect(rejection).rejects.toThrow(TargetNotEmptyError)
+    await expect(rejection).rejects.toThrow(toHex(other))
     expect(target.writeCount).toBe(0)
     await restore(target, { overwrite: true })
     expect(contentOf(target)).toBe(`${toHex(other)} 02\n${backedUp}`)
@@ -115,9 +115,9 @@ describe('a restore', () => {
         await write(mode, pairs)
         target.put(key, what === 'missing' ? undefined : Uint8Array.of(0xee))
       }
-      const refusal = restore(target)
-      await expect(refusal).rejects.toThrow(RestoreMismatchError)
-      await expect(refusal).rejects.toMatchObject({ key, what })
+      const rejection = restore(target)
+      await expect(rejection).rejects.toThrow(RestoreMismatchError)
+      await expect(rejection).rejects.toMatchObject({ key, what })
       // Follow the advice in the error message.
       target.write = write
       await restore(target, { overwrite: true })

@@ -9,8 +9,8 @@ import {
   ScanOrderError,
   SnapshotLostError,
 } from '../../src/backup/errors.ts'
-import { completeManifest, sumOf } from '../../src/backup/manifest.ts'
-import { PairSummer } from '../../src/backup/pair-sum.ts'
+import { readCompleteManifest, totalSum } from '../../src/backup/manifest.ts'
+import { PairChecksummer } from '../../src/backup/pair-sum.ts'
 import { takeBackup } from '../../src/backup/take-backup.ts'
 import {
   backupDeps,
@@ -40,9 +40,9 @@ describe('a backup', () => {
       const manifest = await takeBackup(backupDeps(disk, cluster), options)
       const expected = cluster.pairsAt(manifest.ts)
       expect(linesOf(await pairsInBackup(disk))).toBe(linesOf(expected))
-      const summer = new PairSummer(checksum)
+      const summer = new PairChecksummer(checksum)
       for (const pair of expected) summer.add(pair)
-      expect(sumOf(manifest)).toEqual(summer.sum)
+      expect(totalSum(manifest)).toEqual(summer.sum)
       expect(manifest.files.length).toBeGreaterThan(3)
       expect(linesOf(cluster.pairsAt(cluster.now()))).not.toBe(linesOf(expected))
     }))
@@ -60,8 +60,8 @@ describe('a backup', () => {
 
   it('at a future timestamp is rejected before it starts', async () => {
     const disk = newDisk()
-    const refusal = takeBackup(backupDeps(disk, filled()), { ...smallBackup, at: 1_000_000n })
-    await expect(refusal).rejects.toThrow(/1000000 is in the future: the current cluster timestamp is \d+/)
+    const rejection = takeBackup(backupDeps(disk, filled()), { ...smallBackup, at: 1_000_000n })
+    await expect(rejection).rejects.toThrow(/1000000 is in the future: the current cluster timestamp is \d+/)
     expect(await disk.stat('/backup/progress.json')).toBeUndefined()
   })
 
@@ -118,36 +118,36 @@ describe('an interrupted backup', () => {
     const cluster = new MemoryCluster()
     writeAtRandom(cluster, seededRandom(4), 120)
     const disk = newDisk()
-    const dice = seededRandom(5)
+    const random = seededRandom(5)
     const cuts: MemoryDisk[] = []
     disk.onSync(() => {
-      for (let cut = 0; cut < 2; cut++) cuts.push(disk.clonePowerCut(dice))
+      for (let cut = 0; cut < 2; cut++) cuts.push(disk.clonePowerCut(random))
     })
     const { ts } = await takeBackup(backupDeps(disk, cluster), smallBackup)
     const expected = cluster.pairsAt(ts)
-    writeAtRandom(cluster, dice, 20)
+    writeAtRandom(cluster, random, 20)
     expect(cuts.length).toBeGreaterThan(50)
-    const ends = { whole: 0, resumed: 0, anew: 0 }
+    const outcomes = { complete: 0, resumed: 0, restarted: 0 }
     for (const cut of cuts) {
       if ((await cut.stat('/backup/backup.json')) !== undefined) {
-        ends.whole++
+        outcomes.complete++
         expect(linesOf(await pairsInBackup(cut))).toBe(linesOf(expected))
         continue
       }
       const manifest = await takeBackup(backupDeps(cut, cluster, 77), smallBackup)
-      if (manifest.ts === ts) ends.resumed++
-      else ends.anew++
+      if (manifest.ts === ts) outcomes.resumed++
+      else outcomes.restarted++
       expect(linesOf(await pairsInBackup(cut))).toBe(
         linesOf(manifest.ts === ts ? expected : cluster.pairsAt(manifest.ts)),
       )
     }
-    expect(ends.whole).toBeGreaterThan(0)
-    expect(ends.resumed).toBeGreaterThan(20)
-    expect(ends.anew).toBeGreaterThan(0)
+    expect(outcomes.complete).toBeGreaterThan(0)
+    expect(outcomes.resumed).toBeGreaterThan(20)
+    expect(outcomes.restarted).toBeGreaterThan(0)
   })
 
   /** Leaves a backup with some complete files and one partial file. */
-  async function cutOff(): Promise<{ cluster: MemoryCluster; disk: MemoryDisk }> {
+  async function interruptedBackup(): Promise<{ cluster: MemoryCluster; disk: MemoryDisk }> {
     const cluster = filled()
     const disk = newDisk()
     cluster.breaksAfter = 15
@@ -157,7 +157,7 @@ describe('an interrupted backup', () => {
   }
 
   it('keeps intact files and backs up corrupted ones again', async () => {
-    const { cluster, disk } = await cutOff()
+    const { cluster, disk } = await interruptedBackup()
     const path = '/backup/data-000003.skb'
     const bytes = await bytesOfFile(disk, path)
     bytes[bytes.length >> 1]! ^= 4
@@ -167,20 +167,20 @@ describe('an interrupted backup', () => {
   })
 
   it('rejects options that differ from the original ones', async () => {
-    const { cluster, disk } = await cutOff()
-    const refused = (options: object, says: RegExp, other = cluster) =>
-      expect(takeBackup(backupDeps(disk, other), { ...smallBackup, ...options })).rejects.toThrow(says)
-    await refused({ mode: 'raw' }, /has mode txn, but raw was requested/)
-    await refused({ at: 3n }, /has timestamp \d+, but 3 was requested/)
-    await refused({ range: { start: Uint8Array.of(1), end: Uint8Array.of(2) } }, /of range \[, \), and \[01, 02\)/)
-    await refused({}, /has cluster 7, but 8 was requested/, new MemoryCluster(8n))
+    const { cluster, disk } = await interruptedBackup()
+    const rejected = (options: object, message: RegExp, other = cluster) =>
+      expect(takeBackup(backupDeps(disk, other), { ...smallBackup, ...options })).rejects.toThrow(message)
+    await rejected({ mode: 'raw' }, /has mode txn, but raw was requested/)
+    await rejected({ at: 3n }, /has timestamp \d+, but 3 was requested/)
+    await rejected({ range: { start: Uint8Array.of(1), end: Uint8Array.of(2) } }, /has range \[, \), but \[01, 02\)/)
+    await rejected({}, /has cluster 7, but 8 was requested/, new MemoryCluster(8n))
     await expect(takeBackup(backupDeps(disk, cluster), { ...smallBackup, mode: 'raw' })).rejects.toThrow(
       BackupResumeError,
     )
   })
 
   it('cannot be resumed once garbage collection has passed its timestamp', async () => {
-    const { cluster, disk } = await cutOff()
+    const { cluster, disk } = await interruptedBackup()
     cluster.protections.clear()
     cluster.safePoint = cluster.now()
     await expect(takeBackup(backupDeps(disk, cluster), smallBackup)).rejects.toThrow(SnapshotLostError)
@@ -197,7 +197,7 @@ describe('the service safe point', () => {
     expect(calls[0]).toEqual({ ts: manifest.ts, ttlSeconds: 3600 })
     expect(calls.at(-1)).toEqual({ ts: manifest.ts, ttlSeconds: 0 })
     // At 250 s per batch and a renewal every 1200 s, it is renewed every fifth batch.
-    const batchCount = Math.ceil(sumOf(manifest).count / cluster.scanBatchCount)
+    const batchCount = Math.ceil(totalSum(manifest).count / cluster.scanBatchCount)
     expect(calls.length).toBeGreaterThanOrEqual(2 + Math.floor(batchCount / 5))
     expect(cluster.protections.size).toBe(0)
   })
@@ -210,7 +210,7 @@ describe('the service safe point', () => {
       cluster.safePoint = cluster.now()
     }
     await expect(takeBackup(backupDeps(disk, cluster), smallBackup)).rejects.toThrow(SnapshotLostError)
-    await expect(completeManifest(disk, '/backup')).rejects.toThrow(/contains an interrupted backup/)
+    await expect(readCompleteManifest(disk, '/backup')).rejects.toThrow(/contains an interrupted backup/)
   })
 
   it('remains when the backup fails, so that it can be resumed', async () => {
@@ -227,14 +227,16 @@ describe('a backup directory', () => {
     const disk = newDisk()
     await takeBackup(backupDeps(disk, cluster), smallBackup)
     const before = await bytesOfFile(disk, '/backup/backup.json')
-    await expect(takeBackup(backupDeps(disk, cluster), smallBackup)).rejects.toThrow(/it already contains a complete backup/)
+    await expect(takeBackup(backupDeps(disk, cluster), smallBackup)).rejects.toThrow(
+      /it already contains a complete backup/,
+    )
     expect(await bytesOfFile(disk, '/backup/backup.json')).toEqual(before)
     await disk.createDirectory('/home')
     await replaceFile(disk, '/home/letter.txt', Uint8Array.of(1))
-    const refusal = takeBackup(backupDeps(disk, cluster), { ...smallBackup, directory: '/home' })
-    await expect(refusal).rejects.toThrow(BackupDirectoryError)
-    await expect(refusal).rejects.toThrow(/letter\.txt/)
-    await expect(completeManifest(disk, '/home')).rejects.toThrow(BackupMissingError)
+    const rejection = takeBackup(backupDeps(disk, cluster), { ...smallBackup, directory: '/home' })
+    await expect(rejection).rejects.toThrow(BackupDirectoryError)
+    await expect(rejection).rejects.toThrow(/letter\.txt/)
+    await expect(readCompleteManifest(disk, '/home')).rejects.toThrow(BackupMissingError)
   })
 
   it('allows only one backup at a time', async () => {
@@ -251,8 +253,8 @@ it('out-of-order keys are rejected, and the error names both', async () => {
   cluster.scan = async function* (request) {
     for await (const batch of scan(request)) yield [...batch].reverse()
   }
-  const refusal = takeBackup(backupDeps(newDisk(), cluster), smallBackup)
-  await expect(refusal).rejects.toThrow(ScanOrderError)
+  const rejection = takeBackup(backupDeps(newDisk(), cluster), smallBackup)
+  await expect(rejection).rejects.toThrow(ScanOrderError)
   const [first, second] = cluster.pairsAt(cluster.now()).slice(5, 7)
-  await expect(refusal).rejects.toThrow(`gave key ${toHex(first!.key)} behind ${toHex(second!.key)}`)
+  await expect(rejection).rejects.toThrow(`out of order: ${toHex(first!.key)} after ${toHex(second!.key)}`)
 })

@@ -7,7 +7,7 @@ import type { Pair } from '../../src/backup/pair-sum.ts'
 import { readPairs, verifyBackup } from '../../src/backup/verify-backup.ts'
 
 export const checksum = createChecksum({ kernels: createKernels() })
-export const wholeRange = { start: emptyBytes, end: emptyBytes }
+export const fullRange = { start: emptyBytes, end: emptyBytes }
 
 /** Dependencies for backup and restore. */
 export function backupDeps(fs: FileSystem, cluster: Cluster, seed = 1) {
@@ -18,7 +18,7 @@ export function backupDeps(fs: FileSystem, cluster: Cluster, seed = 1) {
 export const smallBackup = {
   directory: '/backup',
   mode: 'txn',
-  range: wholeRange,
+  range: fullRange,
   version: '1.2.3',
   compress: false,
   maxFileBytes: 1500,

@@ -96,7 +96,7 @@ export class MemoryCluster implements Cluster {
   }
 }
 
-export function randomBytes(random: Random, maxLength: number): Uint8Array {
+function randomBytes(random: Random, maxLength: number): Uint8Array {
   return Uint8Array.from({ length: random.uint32() % (maxLength + 1) }, () => random.uint32() & 0xff)
 }
 

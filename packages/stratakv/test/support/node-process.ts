@@ -60,7 +60,7 @@ export class NodeProcess implements AsyncDisposable {
     const { child, exited, output } = launched
     return new Promise((resolve, reject) => {
       child.stdout!.on('data', () => {
-        if (output.stdout.includes('Ctrl-C stops it.')) {
+        if (output.stdout.includes('Press Ctrl-C to stop.')) {
           resolve(new NodeProcess(launched, options.tracer !== undefined))
         }
       })
@@ -73,12 +73,12 @@ export class NodeProcess implements AsyncDisposable {
    * Starts a node with its standard output closed, and stops it once it logs the failed banner write. `flags` must
    * include `--log-level debug`.
    */
-  static async runUnread(options: NodeProcessOptions, signal: NodeJS.Signals): Promise<Exit> {
+  static async runWithClosedStdout(options: NodeProcessOptions, signal: NodeJS.Signals): Promise<Exit> {
     const { child, exited, output } = launch(options)
     child.stdout!.destroy()
     while (!output.stderr.includes('failed to write the startup banner')) {
-      const isOver = await Promise.race([exited.then(() => true), once(child.stderr!, 'data').then(() => false)])
-      if (isOver) return exited
+      const isDone = await Promise.race([exited.then(() => true), once(child.stderr!, 'data').then(() => false)])
+      if (isDone) return exited
     }
     child.kill(signal)
     return exited
@@ -96,7 +96,7 @@ export class NodeProcess implements AsyncDisposable {
   }
 
   /** The standard output so far. */
-  get greeting(): string {
+  get banner(): string {
     return this.#output.stdout
   }
 

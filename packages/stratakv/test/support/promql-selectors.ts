@@ -18,15 +18,15 @@ const labelsOfPrometheus: ReadonlySet<string> = new Set(['instance', 'job'])
 /**
  * Returns one message for each part of a query that matches no sample, or one message if the query cannot be parsed.
  */
-export function unansweredParts(query: string, samples: ReadonlyMap<string, readonly Sample[]>): string[] {
-  const { selectors, labels, isWrong } = partsOf(query)
-  if (isWrong) return [`invalid PromQL: ${query}`]
+export function unmatchedParts(query: string, samples: ReadonlyMap<string, readonly Sample[]>): string[] {
+  const { selectors, labels, isInvalid } = partsOf(query)
+  if (isInvalid) return [`invalid PromQL: ${query}`]
   const missing = selectors.flatMap(({ metric, matchers }) => {
     const found = samples.get(metric)
     if (found === undefined) return [`no metric ${metric}`]
-    const isAnswered = found.some((sample) => matchers.every((matcher) => isMet(matcher, sample)))
-    const asked = matchers.map(({ label, operator, value }) => `${label}${operator}"${value}"`).join(',')
-    return isAnswered ? [] : [`no ${metric}{${asked}}`]
+    const isMatched = found.some((sample) => matchers.every((matcher) => matches(matcher, sample)))
+    const selector = matchers.map(({ label, operator, value }) => `${label}${operator}"${value}"`).join(',')
+    return isMatched ? [] : [`no ${metric}{${selector}}`]
   })
   const known = selectors.flatMap(({ metric }) =>
     (samples.get(metric) ?? []).flatMap((sample) => Object.keys(sample.labels)),
@@ -35,7 +35,7 @@ export function unansweredParts(query: string, samples: ReadonlyMap<string, read
   return [...missing, ...unknown.map((label) => `no label ${label} in ${query}`)]
 }
 
-function isMet({ label, operator, value }: Matcher, { labels }: Sample): boolean {
+function matches({ label, operator, value }: Matcher, { labels }: Sample): boolean {
   // Without this, `type!="read"` would match a metric that has no such label.
   if (!(label in labels)) return labelsOfPrometheus.has(label)
   const own = labels[label]!
@@ -44,10 +44,10 @@ function isMet({ label, operator, value }: Matcher, { labels }: Sample): boolean
 }
 
 /** The selectors of a query, and the labels by which it groups or joins. */
-function partsOf(query: string): { selectors: Selector[]; labels: string[]; isWrong: boolean } {
+function partsOf(query: string): { selectors: Selector[]; labels: string[]; isInvalid: boolean } {
   const selectors: { metric: string; matchers: Matcher[] }[] = []
   const labels: string[] = []
-  let isWrong = false
+  let isInvalid = false
   parser.parse(query).iterate({
     enter({ name, type, from, to, node }) {
       const text = query.slice(from, to)
@@ -55,7 +55,7 @@ function partsOf(query: string): { selectors: Selector[]; labels: string[]; isWr
         const { from, to } = node.getChild(child)!
         return query.slice(from, to)
       }
-      if (type.isError) isWrong = true
+      if (type.isError) isInvalid = true
       if (name === 'VectorSelector') selectors.push({ metric: textOf('Identifier'), matchers: [] })
       if (name === 'UnquotedLabelMatcher') {
         const value = JSON.parse(textOf('StringLiteral')) as string
@@ -64,5 +64,5 @@ function partsOf(query: string): { selectors: Selector[]; labels: string[]; isWr
       if (name === 'LabelName' && node.parent?.name === 'GroupingLabels') labels.push(text)
     },
   })
-  return { selectors, labels, isWrong }
+  return { selectors, labels, isInvalid }
 }

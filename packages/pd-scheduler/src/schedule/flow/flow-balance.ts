@@ -1,12 +1,12 @@
 import type { RegionId, StoreId } from '@stratakv/core'
 import type { RegionState } from '../../region-state.ts'
 import type { ClusterView, StoreView } from '../cluster-view.ts'
-import { followersThatCaughtUp, transferPlan } from '../leader-eviction.ts'
+import { caughtUpFollowers, transferPlan } from '../leader-eviction.ts'
 import type { OperatorPlan } from '../operator-plan.ts'
-import { mayTakeLead } from '../placement/permitted-moves.ts'
-import { isSettled } from '../region-health.ts'
+import { canBecomeLeader } from '../placement/permitted-moves.ts'
+import { isHealthyAndReplicated } from '../region-health.ts'
 import { replicaMove, replicaTargets } from '../replica-move.ts'
-import { storesOf } from '../store-choice.ts'
+import { storesOf } from '../store-filters.ts'
 import type { Flow, FlowKind, FlowRole, HotRegion } from './region-flows.ts'
 
 export type FlowMeasure = keyof Flow
@@ -70,17 +70,18 @@ export function balanceFlow(
   const loads = loadsOf(view, stores, kind, role, moving)
   const [first, second] = options.priorities
   const mean = { bytes: meanOf(loads, 'bytes'), keys: meanOf(loads, 'keys') }
-  const beyond = (test: (measure: FlowMeasure) => boolean) => test(first) && (!options.isStrict || test(second))
+  const exceedsTolerance = (test: (measure: FlowMeasure) => boolean) =>
+    test(first) && (!options.isStrict || test(second))
   const isSource = ({ id }: StoreView) =>
-    beyond((measure) => loads.get(id)![measure] > mean[measure] * options.sourceTolerance)
+    exceedsTolerance((measure) => loads.get(id)![measure] > mean[measure] * options.sourceTolerance)
   const isTarget = ({ id }: StoreView) =>
-    beyond((measure) => loads.get(id)![measure] * options.targetTolerance < mean[measure])
+    exceedsTolerance((measure) => loads.get(id)![measure] * options.targetTolerance < mean[measure])
   const sources = stores.filter(isSource).sort((a, b) => loads.get(b.id)![first] - loads.get(a.id)![first])
   if (sources.length === 0 || !stores.some(isTarget)) return undefined
-  const isLed = role === 'leader' || kind === 'read'
+  const leadersOnly = role === 'leader' || kind === 'read'
   const hot = view.flows.hot(kind, options.minHitCount).sort((a, b) => b.flow[first] - a.flow[first])
   for (const source of sources) {
-    for (const region of onStore(view, hot, source.id, isLed, options.maxRegionCount)) {
+    for (const region of onStore(view, hot, source.id, leadersOnly, options.maxRegionCount)) {
       const { state, flow } = region
       if (isExcluded(state.region.id) || flow[first] < options.minFlow[first]) continue
       const isBetter = ({ id }: StoreView) => {
@@ -101,12 +102,12 @@ export function balanceFlow(
 }
 
 /** The hottest regions on a store. @param leadersOnly only regions whose leader is on the store */
-function* onStore(view: ClusterView, hot: readonly HotRegion[], id: StoreId, isLed: boolean, maxCount: number) {
+function* onStore(view: ClusterView, hot: readonly HotRegion[], id: StoreId, leadersOnly: boolean, maxCount: number) {
   let count = 0
   for (const { regionId, flow } of hot) {
     const state = view.regions.byId(regionId)
-    const isThere = isLed ? state?.leader?.storeId === id : state?.region.peers.some((p) => p.storeId === id)
-    if (state === undefined || !isThere) continue
+    const isOnStore = leadersOnly ? state?.leader?.storeId === id : state?.region.peers.some((p) => p.storeId === id)
+    if (state === undefined || !isOnStore) continue
     yield { state, flow }
     if (++count === maxCount) return
   }
@@ -114,10 +115,11 @@ function* onStore(view: ClusterView, hot: readonly HotRegion[], id: StoreId, isL
 
 function targetsOf(view: ClusterView, state: RegionState, source: StoreView, role: FlowRole): StoreView[] {
   if (role === 'peer') return replicaTargets(view, state, source)
-  if (!isSettled(state, view) || view.hasOperator(state.region.id) || !view.isHeard(state)) return []
+  if (!isHealthyAndReplicated(state, view) || view.hasOperator(state.region.id) || !view.hasLeaderStream(state))
+    return []
   // Another scheduler controls the leaders of a paused store.
   if (source.isLeaderTransferPaused) return []
-  const followers = followersThatCaughtUp(state).filter((id) => mayTakeLead(state, id, view))
+  const followers = caughtUpFollowers(state).filter((id) => canBecomeLeader(state, id, view))
   return storesOf(view, followers)
 }
 

@@ -22,7 +22,7 @@ export interface HotRegion {
 }
 
 /** Traffic statistics of regions and stores, from region heartbeats. */
-export interface FlowDirectory {
+export interface FlowStats {
   /** Regions with at least `minHitCount` consecutive hot measurements, unordered. */
   hot(kind: FlowKind, minHitCount: number): HotRegion[]
   /** True if the region is write-hot or read-hot. Only the hot region scheduler balances such regions. */
@@ -32,7 +32,7 @@ export interface FlowDirectory {
 }
 
 /** Minimum per-second flow of a hot region (pd v6.1.0, server/statistics/hot_peer_cache.go). */
-const hotFlows: Readonly<Record<FlowKind, Flow>> = {
+const minHotFlows: Readonly<Record<FlowKind, Flow>> = {
   write: { bytes: 1024, keys: 32 },
   read: { bytes: 8 * 1024, keys: 128 },
 }
@@ -48,7 +48,7 @@ const hotRatio = 1.5
  */
 const measureSeconds = 30
 /** One cold measurement may be noise. After two, the region is no longer hot. */
-const maxQuietCount = 2
+const maxColdCount = 2
 
 const kinds: readonly FlowKind[] = ['write', 'read']
 const noFlow: Flow = { bytes: 0, keys: 0 }
@@ -62,7 +62,7 @@ interface Entry {
   seconds: number
   flow: Flow
   hitCount: number
-  quietCount: number
+  coldCount: number
   leader: StoreId
   peers: readonly StoreId[]
 }
@@ -71,7 +71,7 @@ interface Entry {
  * Tracks the traffic of each region and sums it per store. Only regions with traffic use memory, about 300 bytes each.
  * When a region moves, its flow is attributed to the new store immediately.
  */
-export class RegionFlows implements FlowDirectory {
+export class RegionFlows implements FlowStats {
   readonly #entries: Readonly<Record<FlowKind, Map<RegionId, Entry>>> = { write: new Map(), read: new Map() }
   /** Entries with hits. */
   readonly #hot: Readonly<Record<FlowKind, Set<Entry>>> = { write: new Set(), read: new Set() }
@@ -88,13 +88,13 @@ export class RegionFlows implements FlowDirectory {
   }
 
   /** Handles an accepted heartbeat. */
-  note(state: RegionState): void {
-    this.#note('write', state, state.bytesWritten, state.keysWritten)
-    this.#note('read', state, state.bytesRead, state.keysRead)
+  record(state: RegionState): void {
+    this.#record('write', state, state.bytesWritten, state.keysWritten)
+    this.#record('read', state, state.bytesRead, state.keysRead)
   }
 
   /** Called when a region no longer exists. */
-  forget(id: RegionId): void {
+  remove(id: RegionId): void {
     for (const kind of kinds) {
       const entry = this.#entries[kind].get(id)
       if (entry !== undefined) this.#delete(entry)
@@ -113,17 +113,17 @@ export class RegionFlows implements FlowDirectory {
     return this.#loads.get(loadKey(kind, role, id)) ?? noFlow
   }
 
-  #note(kind: FlowKind, { region, leader, flowSeconds }: RegionState, bytes: number, keys: number): void {
+  #record(kind: FlowKind, { region, leader, flowSeconds }: RegionState, bytes: number, keys: number): void {
     let entry = this.#entries[kind].get(region.id)
     if (entry === undefined) {
       if ((bytes === 0 && keys === 0) || flowSeconds <= 0) return
       entry = {
         ...{ regionId: region.id, kind, bytes: 0, keys: 0, seconds: 0, flow: noFlow },
-        ...{ hitCount: 0, quietCount: 0, leader: 0, peers: [] },
+        ...{ hitCount: 0, coldCount: 0, leader: 0, peers: [] },
       }
       this.#entries[kind].set(region.id, entry)
     }
-    this.#weigh(entry, -1)
+    this.#updateLoads(entry, -1)
     entry.leader = leader?.storeId ?? 0
     entry.peers = kind === 'write' ? region.peers.map(({ storeId }) => storeId) : [entry.leader]
     if (flowSeconds > 0) {
@@ -136,7 +136,7 @@ export class RegionFlows implements FlowDirectory {
       this.#entries[kind].delete(region.id)
       return
     }
-    this.#weigh(entry, 1)
+    this.#updateLoads(entry, 1)
   }
 
   #measure(entry: Entry): void {
@@ -148,32 +148,32 @@ export class RegionFlows implements FlowDirectory {
     entry.bytes = 0
     entry.keys = 0
     entry.seconds = 0
-    const [floor, total] = [hotFlows[entry.kind], this.#totals[entry.kind]]
+    const [floor, total] = [minHotFlows[entry.kind], this.#totals[entry.kind]]
     const share = hotRatio / Math.max(1, this.#regionCount())
-    const isMuch = (measure: keyof Flow) =>
+    const exceedsThreshold = (measure: keyof Flow) =>
       measured[measure] >= Math.max(floor[measure], (total[measure] + entry.flow[measure]) * share)
-    const isHot = isMuch('bytes') || isMuch('keys')
-    entry.quietCount = isHot ? 0 : entry.quietCount + 1
+    const isHot = exceedsThreshold('bytes') || exceedsThreshold('keys')
+    entry.coldCount = isHot ? 0 : entry.coldCount + 1
     if (isHot) entry.hitCount++
-    else if (entry.quietCount >= maxQuietCount) entry.hitCount = 0
+    else if (entry.coldCount >= maxColdCount) entry.hitCount = 0
     if (entry.hitCount > 0) this.#hot[entry.kind].add(entry)
     else this.#hot[entry.kind].delete(entry)
   }
 
   #delete(entry: Entry): void {
-    this.#weigh(entry, -1)
+    this.#updateLoads(entry, -1)
     this.#entries[entry.kind].delete(entry.regionId)
     this.#hot[entry.kind].delete(entry)
   }
 
-  #weigh({ kind, flow, leader, peers }: Entry, sign: 1 | -1): void {
+  #updateLoads({ kind, flow, leader, peers }: Entry, sign: 1 | -1): void {
     if (flow === noFlow) return
     addTo(this.#totals[kind], flow, sign)
-    addTo(this.#loadToChange(loadKey(kind, 'leader', leader)), flow, sign)
-    for (const id of peers) addTo(this.#loadToChange(loadKey(kind, 'peer', id)), flow, sign)
+    addTo(this.#mutableLoad(loadKey(kind, 'leader', leader)), flow, sign)
+    for (const id of peers) addTo(this.#mutableLoad(loadKey(kind, 'peer', id)), flow, sign)
   }
 
-  #loadToChange(key: string): { bytes: number; keys: number } {
+  #mutableLoad(key: string): { bytes: number; keys: number } {
     let load = this.#loads.get(key)
     if (load === undefined) {
       load = { bytes: 0, keys: 0 }

@@ -1,7 +1,7 @@
 import type { StoreId } from '@stratakv/core'
 import type { RegionState } from '../../region-state.ts'
 import type { ClusterView } from '../cluster-view.ts'
-import { isIsolated, isolation, mayLead, storesOf } from '../store-choice.ts'
+import { canBeLeaderTarget, distinctScore, isIsolated, storesOf } from '../store-filters.ts'
 import { allowsStore } from './placement-rule.ts'
 import { fitRegion, isAsGood } from './region-fit.ts'
 
@@ -22,16 +22,16 @@ export function mayMovePeer(state: RegionState, from: StoreId, to: StoreId, view
   const { locationLabels } = fit.rule
   if (locationLabels.length === 0) return true
   const others = fit.peers.map(({ storeId }) => storeId).filter((storeId) => storeId !== from)
-  const around = storesOf(view, others)
+  const otherStores = storesOf(view, others)
   return (
-    isIsolated(target, around, fit.rule) &&
-    isolation(target, around, locationLabels) >= isolation(source, around, locationLabels)
+    isIsolated(target, otherStores, fit.rule) &&
+    distinctScore(target, otherStores, locationLabels) >= distinctScore(source, otherStores, locationLabels)
   )
 }
 
 /** True if the store's state and the placement rules allow its follower to become the leader. */
-export function mayTakeLead(state: RegionState, storeId: StoreId, view: ClusterView): boolean {
-  return mayLead(view.store(storeId)) && rulesAllowLeader(state, storeId, view)
+export function canBecomeLeader(state: RegionState, storeId: StoreId, view: ClusterView): boolean {
+  return canBeLeaderTarget(view.store(storeId)) && rulesAllowLeader(state, storeId, view)
 }
 
 /** True if making the peer on this store the leader does not worsen the region's fit. */

@@ -1,6 +1,5 @@
-import type { Peer, PeerId, StoreLabel } from '@stratakv/core'
+import type { Peer, PeerId, RegionRange, StoreLabel } from '@stratakv/core'
 import { isVoter } from '../operator-step.ts'
-import type { KeyRange } from './range-index.ts'
 
 /**
  * `voter`: may be the leader. `leader`: should be the leader. `follower`: votes, but should not be the leader.
@@ -16,7 +15,7 @@ export interface LabelConstraint {
 }
 
 /** Specifies how many peers of one role the regions of a key range should have, and on which stores. */
-export interface PlacementRule extends KeyRange {
+export interface PlacementRule extends RegionRange {
   readonly groupId: string
   /** Unique within the group. */
   readonly id: string
@@ -56,10 +55,10 @@ export function allowsStore({ constraints }: PlacementRule, labels: readonly Sto
     const isExclusive = key.startsWith('$') || exclusiveLabels.includes(key)
     return !isExclusive || constraints.some((constraint) => constraint.key === key)
   })
-  return isOpen && constraints.every((constraint) => fulfils(labels, constraint))
+  return isOpen && constraints.every((constraint) => matchesConstraint(labels, constraint))
 }
 
-function fulfils(labels: readonly StoreLabel[], { key, op, values }: LabelConstraint): boolean {
+function matchesConstraint(labels: readonly StoreLabel[], { key, op, values }: LabelConstraint): boolean {
   const value = labelValue(labels, key)
   switch (op) {
     case 'in':

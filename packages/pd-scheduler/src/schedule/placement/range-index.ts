@@ -1,10 +1,4 @@
-import { compareBytes } from '@stratakv/core'
-
-/** The half-open range `[startKey, endKey)`. An empty `endKey` means no limit. */
-export interface KeyRange {
-  readonly startKey: Uint8Array
-  readonly endKey: Uint8Array
-}
+import { compareBytes, type RegionRange } from '@stratakv/core'
 
 interface Segment<T> {
   readonly startKey: Uint8Array
@@ -19,13 +13,13 @@ export class RangeIndex<T> {
   readonly #segments: readonly Segment<T>[]
 
   /** @param items each segment lists its items in this order */
-  constructor(items: readonly { readonly range: KeyRange; readonly item: T }[]) {
-    const borders = items.flatMap(({ range: { startKey, endKey } }) =>
+  constructor(items: readonly { readonly range: RegionRange; readonly item: T }[]) {
+    const boundaries = items.flatMap(({ range: { startKey, endKey } }) =>
       endKey.length > 0 ? [startKey, endKey] : [startKey],
     )
-    const startKeys = borders
+    const startKeys = boundaries
       .sort(compareBytes)
-      .filter((key, at) => at === 0 || compareBytes(key, borders[at - 1]!) !== 0)
+      .filter((key, at) => at === 0 || compareBytes(key, boundaries[at - 1]!) !== 0)
     const segments = startKeys.map((startKey) => ({ startKey, items: [] as T[] }))
     for (const { range, item } of items) {
       const first = lastUpTo(segments, range.startKey)
@@ -50,7 +44,7 @@ export class RangeIndex<T> {
   }
 
   /** The items whose ranges contain all of `range`. `undefined` if `range` crosses a boundary. */
-  covering({ startKey, endKey }: KeyRange): readonly T[] | undefined {
+  covering({ startKey, endKey }: RegionRange): readonly T[] | undefined {
     const at = lastUpTo(this.#segments, startKey)
     const next = this.#segments[at + 1]
     if (next !== undefined && isBefore(next.startKey, endKey)) return undefined
@@ -58,12 +52,12 @@ export class RangeIndex<T> {
   }
 
   /** The boundaries inside `range`, in key order, excluding its start key. */
-  borders({ startKey, endKey }: KeyRange): Uint8Array[] {
+  boundaries({ startKey, endKey }: RegionRange): Uint8Array[] {
     const found: Uint8Array[] = []
     for (let at = lastUpTo(this.#segments, startKey) + 1; at < this.#segments.length; at++) {
-      const border = this.#segments[at]!.startKey
-      if (!isBefore(border, endKey)) break
-      found.push(border)
+      const boundary = this.#segments[at]!.startKey
+      if (!isBefore(boundary, endKey)) break
+      found.push(boundary)
     }
     return found
   }

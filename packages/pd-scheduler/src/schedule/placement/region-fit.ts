@@ -1,8 +1,8 @@
 import type { Peer, PeerId } from '@stratakv/core'
 import type { RegionState } from '../../region-state.ts'
 import type { ClusterView, StoreView } from '../cluster-view.ts'
-import { isHealthy, peerTrouble } from '../peer-health.ts'
-import { isolation } from '../store-choice.ts'
+import { isPeerHealthy, peerFailure } from '../peer-health.ts'
+import { distinctScore } from '../store-filters.ts'
 import { allowsStore, hasRole, type PlacementRule } from './placement-rule.ts'
 
 /** The peers of a region that are assigned to one rule. */
@@ -10,7 +10,7 @@ export interface RuleFit {
   readonly rule: PlacementRule
   readonly peers: readonly Peer[]
   /** Those of `peers` whose role has to change. */
-  readonly misfits: readonly Peer[]
+  readonly peersWithWrongRole: readonly Peer[]
 }
 
 /** The assignment of a region's peers to its rules. Each peer counts for at most one rule. */
@@ -18,7 +18,7 @@ export interface RegionFit {
   /** One for each rule, in the same order. */
   readonly fits: readonly RuleFit[]
   /** Peers that no rule needs. */
-  readonly strays: readonly Peer[]
+  readonly orphanPeers: readonly Peer[]
   /**
    * The quality of the fit, compared lexicographically; higher is better. The elements are the negated counts of
    * missing peers, peers that must be replaced, peers with the wrong role, and pending or down peers, followed by the
@@ -28,34 +28,34 @@ export interface RegionFit {
 }
 
 /** A peer with its store and health. `store` is `undefined` if the store was removed. */
-interface Placed {
+interface FitPeer {
   readonly peer: Peer
   readonly store: StoreView | undefined
-  readonly isLost: boolean
+  readonly needsReplacement: boolean
   readonly isHealthy: boolean
 }
 
 /** Finds the best assignment of a region's peers to its rules. Each repair raises the score, so repairs converge. */
 export function fitRegion(state: RegionState, rules: readonly PlacementRule[], view: ClusterView): RegionFit {
-  const placed = state.region.peers.map(
-    (peer): Placed => ({
+  const fitPeers = state.region.peers.map(
+    (peer): FitPeer => ({
       peer,
       store: view.store(peer.storeId),
-      isLost: peerTrouble(state, peer, view) !== undefined,
-      isHealthy: isHealthy(state, peer, view),
+      needsReplacement: peerFailure(state, peer, view) !== undefined,
+      isHealthy: isPeerHealthy(state, peer, view),
     }),
   )
-  return bestFit(placed, rules, state.leader?.id)
+  return bestFit(fitPeers, rules, state.leader?.id)
 }
 
 /** True when every rule has its peers in their roles, and there are no others. */
-export function isFulfilled({ fits, strays }: RegionFit): boolean {
-  return strays.length === 0 && fits.every(hasItsPeers)
+export function isSatisfied({ fits, orphanPeers }: RegionFit): boolean {
+  return orphanPeers.length === 0 && fits.every(isRuleSatisfied)
 }
 
 /** True when the rule has as many peers as it requires, all in their roles. */
-export function hasItsPeers({ rule, peers, misfits }: RuleFit): boolean {
-  return peers.length === rule.count && misfits.length === 0
+export function isRuleSatisfied({ rule, peers, peersWithWrongRole }: RuleFit): boolean {
+  return peers.length === rule.count && peersWithWrongRole.length === 0
 }
 
 /** True when `left` is at least as good as `right`. */
@@ -64,17 +64,21 @@ export function isAsGood({ score: left }: RegionFit, { score: right }: RegionFit
   return at < 0 || left[at]! > right[at]!
 }
 
-function bestFit(placed: readonly Placed[], rules: readonly PlacementRule[], leaderId: PeerId | undefined): RegionFit {
+function bestFit(
+  fitPeers: readonly FitPeer[],
+  rules: readonly PlacementRule[],
+  leaderId: PeerId | undefined,
+): RegionFit {
   // The order only breaks ties, in favor of keeping the leader and the oldest peers.
-  const sorted = [...placed].sort(
+  const sorted = [...fitPeers].sort(
     (left, right) =>
       Number(right.peer.id === leaderId) - Number(left.peer.id === leaderId) || left.peer.id - right.peer.id,
   )
-  const isApart = rules.some(({ locationLabels, count }) => locationLabels.length > 0 && count > 1)
+  const needsIsolation = rules.some(({ locationLabels, count }) => locationLabels.length > 0 && count > 1)
   let best: RegionFit | undefined
-  const isPerfect = () => best !== undefined && !isApart && best.score.every((value) => value === 0)
+  const isPerfect = () => best !== undefined && !needsIsolation && best.score.every((value) => value === 0)
 
-  const choose = (chosen: readonly (readonly Placed[])[], free: readonly Placed[]): void => {
+  const choose = (chosen: readonly (readonly FitPeer[])[], free: readonly FitPeer[]): void => {
     const rule = rules[chosen.length]
     if (rule === undefined) {
       const fit = fitOf(chosen, free, rules, leaderId)
@@ -84,7 +88,7 @@ function bestFit(placed: readonly Placed[], rules: readonly PlacementRule[], lea
     const allowed = free.filter(({ store }) => store !== undefined && allowsStore(rule, store.labels))
     // Try peers with the right role first. For a region that already satisfies its rules, the first choice is then the
     // best.
-    const hasRightRole = ({ peer }: Placed) => hasRole(rule, peer, leaderId)
+    const hasRightRole = ({ peer }: FitPeer) => hasRole(rule, peer, leaderId)
     const fitting = [...allowed.filter(hasRightRole), ...allowed.filter((each) => !hasRightRole(each))]
     for (const some of subsets(fitting, Math.min(rule.count, fitting.length))) {
       choose(
@@ -99,31 +103,31 @@ function bestFit(placed: readonly Placed[], rules: readonly PlacementRule[], lea
 }
 
 function fitOf(
-  chosen: readonly (readonly Placed[])[],
-  strays: readonly Placed[],
+  chosen: readonly (readonly FitPeer[])[],
+  orphanPeers: readonly FitPeer[],
   rules: readonly PlacementRule[],
   leaderId: PeerId | undefined,
 ): RegionFit {
   const fits = rules.map((rule, at): RuleFit => {
     const peers = chosen[at]!.map(({ peer }) => peer)
-    return { rule, peers, misfits: peers.filter((peer) => !hasRole(rule, peer, leaderId)) }
+    return { rule, peers, peersWithWrongRole: peers.filter((peer) => !hasRole(rule, peer, leaderId)) }
   })
   const all = chosen.flat()
   const score = [
     -fits.reduce((sum, { rule, peers }) => sum + rule.count - peers.length, 0),
-    -all.filter(({ isLost }) => isLost).length,
-    -fits.reduce((sum, { misfits }) => sum + misfits.length, 0),
+    -all.filter(({ needsReplacement }) => needsReplacement).length,
+    -fits.reduce((sum, { peersWithWrongRole }) => sum + peersWithWrongRole.length, 0),
     -all.filter((each) => !each.isHealthy).length,
-    ...rules.map(({ locationLabels }, at) => spread(chosen[at]!, locationLabels)),
+    ...rules.map(({ locationLabels }, at) => isolationScore(chosen[at]!, locationLabels)),
   ]
-  return { fits, strays: strays.map(({ peer }) => peer), score }
+  return { fits, orphanPeers: orphanPeers.map(({ peer }) => peer), score }
 }
 
 /** The sum of the distances between all pairs of peers. */
-function spread(placed: readonly Placed[], locationLabels: readonly string[]): number {
+function isolationScore(fitPeers: readonly FitPeer[], locationLabels: readonly string[]): number {
   if (locationLabels.length === 0) return 0
-  const stores = placed.map(({ store }) => store).filter((store) => store !== undefined)
-  return stores.reduce((sum, store, at) => sum + isolation(store, stores.slice(at + 1), locationLabels), 0)
+  const stores = fitPeers.map(({ store }) => store).filter((store) => store !== undefined)
+  return stores.reduce((sum, store, at) => sum + distinctScore(store, stores.slice(at + 1), locationLabels), 0)
 }
 
 /** Every choice of `size` items, in the order of the list. */

@@ -1,16 +1,15 @@
-import { StrataError } from '@stratakv/core'
+import { type RegionRange, StrataError } from '@stratakv/core'
 import { parseGoDuration } from '../../go-duration.ts'
-import type { KeyRange } from './range-index.ts'
 import type { RegionLabel, RegionLabelRule } from './region-label.ts'
 import { rangeJson, readRange } from './rule-format.ts'
 
 /** A region label rule is invalid. Nothing was changed. */
 export class InvalidRegionLabelError extends StrataError {
   readonly code = 'PD_INVALID_REGION_LABEL'
-  readonly violated: string
-  constructor(violated: string) {
-    super(`invalid region rule content, ${violated}`)
-    this.violated = violated
+  readonly reason: string
+  constructor(reason: string) {
+    super(`invalid region rule content, ${reason}`)
+    this.reason = reason
   }
 }
 
@@ -47,32 +46,32 @@ export function regionLabelRuleJson({ id, index, labels, ranges }: RegionLabelRu
  * @throws InvalidRegionLabelError, InvalidHexKeyError
  */
 export function readRegionLabelRule(json: unknown, unixMs: number): RegionLabelRule {
-  const refuse = (violated: string): never => {
-    throw new InvalidRegionLabelError(violated)
+  const reject = (reason: string): never => {
+    throw new InvalidRegionLabelError(reason)
   }
   const { id, index = 0, labels = [], rule_type: type, data } = (json ?? {}) as Partial<RegionLabelRuleJson>
-  if (typeof id !== 'string' || id === '') return refuse('empty rule id')
-  if (!Number.isSafeInteger(index)) return refuse('the index should be an integer')
-  if (!Array.isArray(labels) || labels.length === 0) return refuse('no region labels')
+  if (typeof id !== 'string' || id === '') return reject('empty rule id')
+  if (!Number.isSafeInteger(index)) return reject('the index should be an integer')
+  if (!Array.isArray(labels) || labels.length === 0) return reject('no region labels')
   const read = labels.map((label: RegionLabelRuleJson['labels'][number] | null): RegionLabel => {
     const { key, value, ttl = '', start_at: startAt = '' } = label ?? { key: '', value: '' }
-    if (typeof key !== 'string' || key === '') return refuse('empty region label key')
-    if (typeof value !== 'string' || value === '') return refuse('empty region label value')
+    if (typeof key !== 'string' || key === '') return reject('empty region label key')
+    if (typeof value !== 'string' || value === '') return reject('empty region label value')
     const startedAtMs = startAt === '' ? unixMs : Date.parse(startAt)
     const ttlMs = ttl === '' ? Number.POSITIVE_INFINITY : parseGoDuration(String(ttl))
     if (ttlMs === undefined || Number.isNaN(startedAtMs)) {
-      return refuse(`region label with invalid ttl info ${JSON.stringify({ ttl, start_at: startAt })}`)
+      return reject(`region label with invalid ttl info ${JSON.stringify({ ttl, start_at: startAt })}`)
     }
     return { key, value, ttl: String(ttl), startedAtMs, expiresAtMs: startedAtMs + ttlMs }
   })
   const valid = read.filter(({ expiresAtMs }) => expiresAtMs >= unixMs)
-  if (valid.length === 0) return refuse('region label with expired ttl')
-  if (type !== 'key-range') return refuse(`invalid rule type: ${type ?? ''}`)
-  if (!Array.isArray(data) || data.length === 0) return refuse('no key ranges')
-  const ranges = data.map((range: Partial<ReturnType<typeof rangeJson>> | null): KeyRange => {
-    if (typeof range?.start_key !== 'string') return refuse('invalid startKey type')
-    if (typeof range.end_key !== 'string') return refuse('invalid endKey type')
-    return readRange(range.start_key, range.end_key) ?? refuse('endKey should be greater than startKey')
+  if (valid.length === 0) return reject('region label with expired ttl')
+  if (type !== 'key-range') return reject(`invalid rule type: ${type ?? ''}`)
+  if (!Array.isArray(data) || data.length === 0) return reject('no key ranges')
+  const ranges = data.map((range: Partial<ReturnType<typeof rangeJson>> | null): RegionRange => {
+    if (typeof range?.start_key !== 'string') return reject('invalid startKey type')
+    if (typeof range.end_key !== 'string') return reject('invalid endKey type')
+    return readRange(range.start_key, range.end_key) ?? reject('endKey should be greater than startKey')
   })
   return { id, index, labels: valid, ranges }
 }

@@ -1,4 +1,4 @@
-import type { KeyRange } from './range-index.ts'
+import type { RegionRange } from '@stratakv/core'
 
 /** A label of the regions in some key ranges. */
 export interface RegionLabel {
@@ -18,27 +18,27 @@ export interface RegionLabelRule {
   /** If two rules set the same label on a region, the one with the higher index wins. */
   readonly index: number
   readonly labels: readonly RegionLabel[]
-  readonly ranges: readonly KeyRange[]
+  readonly ranges: readonly RegionRange[]
 }
 
 /** The labels that regions have now. */
 export interface RegionLabels {
   /** A region that crosses a label rule boundary has no labels. Such regions are split. */
-  of(region: KeyRange): ReadonlyMap<string, string>
+  of(region: RegionRange): ReadonlyMap<string, string>
   /** The label rule boundaries within a range. Regions are split there, and are not merged across them. */
-  borders(range: KeyRange): Uint8Array[]
+  boundaries(range: RegionRange): Uint8Array[]
 }
 
 const none: ReadonlyMap<string, string> = new Map()
 
-export const noRegionLabels: RegionLabels = { of: () => none, borders: () => [] }
+export const noRegionLabels: RegionLabels = { of: () => none, boundaries: () => [] }
 
 /** True for a region with the label `schedule=deny`. Schedulers and checkers skip it. */
-export function isSchedulingDenied(region: KeyRange, labels: RegionLabels): boolean {
+export function isSchedulingDenied(region: RegionRange, labels: RegionLabels): boolean {
   return labels.of(region).get('schedule')?.toLowerCase() === 'deny'
 }
 
 /** True for a region with the label `merge_option=deny`. It is not merged. */
-export function isMergeDenied(region: KeyRange, labels: RegionLabels): boolean {
+export function isMergeDenied(region: RegionRange, labels: RegionLabels): boolean {
   return labels.of(region).get('merge_option') === 'deny'
 }

@@ -1,24 +1,23 @@
-import { compareBytes, fromHex, StrataError, toHex } from '@stratakv/core'
+import { compareBytes, fromHex, type RegionRange, StrataError, toHex } from '@stratakv/core'
 import type { LabelConstraint, PlacementRule, RuleGroup, RuleRole } from './placement-rule.ts'
-import type { KeyRange } from './range-index.ts'
 
 /** A placement rule or its group is invalid. Nothing was changed. */
 export class InvalidPlacementRuleError extends StrataError {
   readonly code = 'PD_INVALID_PLACEMENT_RULE'
-  readonly violated: string
-  constructor(violated: string) {
-    super(`invalid rule content, ${violated}`)
-    this.violated = violated
+  readonly reason: string
+  constructor(reason: string) {
+    super(`invalid rule content, ${reason}`)
+    this.reason = reason
   }
 }
 
 /** A key in a request is not hex. */
 export class InvalidHexKeyError extends StrataError {
   readonly code = 'PD_INVALID_HEX_KEY'
-  readonly text: string
-  constructor(text: string) {
-    super(`decode string ${text} error`)
-    this.text = text
+  readonly string: string
+  constructor(string: string) {
+    super(`decode string ${string} error`)
+    this.string = string
   }
 }
 
@@ -75,7 +74,7 @@ export function groupJson({ id, index, override }: RuleGroup): RuleGroupJson {
   return { id, ...(index !== 0 && { index }), ...(override && { override }) }
 }
 
-export function rangeJson({ startKey, endKey }: KeyRange): { readonly start_key: string; readonly end_key: string } {
+export function rangeJson({ startKey, endKey }: RegionRange): { readonly start_key: string; readonly end_key: string } {
   return { start_key: toHex(startKey).toLowerCase(), end_key: toHex(endKey).toLowerCase() }
 }
 
@@ -89,64 +88,64 @@ const operators: readonly string[] = ['in', 'notIn', 'exists', 'notExists'] sati
  */
 export function readRule(json: unknown, inGroup = ''): PlacementRule {
   const fields = new Fields(json)
-  const range = readRange(fields.text('start_key'), fields.text('end_key'))
+  const range = readRange(fields.string('start_key'), fields.string('end_key'))
   if (range === undefined) throw new InvalidPlacementRuleError('endKey should be greater than startKey')
-  const refuse = (violated: string): never => {
-    throw new InvalidPlacementRuleError(violated)
+  const reject = (reason: string): never => {
+    throw new InvalidPlacementRuleError(reason)
   }
   const [named, id, role, count] = [
-    fields.text('group_id'),
-    fields.text('id'),
-    fields.text('role'),
-    fields.whole('count'),
+    fields.string('group_id'),
+    fields.string('id'),
+    fields.string('role'),
+    fields.integer('count'),
   ]
   if (inGroup !== '' && named !== '' && named !== inGroup)
-    refuse(`rule group ${named} does not match group ID ${inGroup}`)
+    reject(`rule group ${named} does not match group ID ${inGroup}`)
   const groupId = named || inGroup
-  if (groupId === '') refuse('group ID should not be empty')
-  if (id === '') refuse('ID should not be empty')
-  if (!roles.includes(role)) refuse(`invalid role ${role}`)
-  if (count <= 0) refuse(`invalid count ${count}`)
-  if (role === 'leader' && count > 1) refuse(`define multiple leaders by count ${count}`)
+  if (groupId === '') reject('group ID should not be empty')
+  if (id === '') reject('ID should not be empty')
+  if (!roles.includes(role)) reject(`invalid role ${role}`)
+  if (count <= 0) reject(`invalid count ${count}`)
+  if (role === 'leader' && count > 1) reject(`define multiple leaders by count ${count}`)
   const constraints = fields.list('label_constraints').map((constraint): LabelConstraint => {
     const given = new Fields(constraint)
-    const op = given.text('op')
-    if (!operators.includes(op)) refuse(`invalid op ${op}`)
-    return { key: given.text('key'), op: op as LabelConstraint['op'], values: given.texts('values') }
+    const op = given.string('op')
+    if (!operators.includes(op)) reject(`invalid op ${op}`)
+    return { key: given.string('key'), op: op as LabelConstraint['op'], values: given.strings('values') }
   })
   return {
     groupId,
     id,
-    index: fields.whole('index'),
+    index: fields.integer('index'),
     override: fields.flag('override'),
     ...range,
     role: role as RuleRole,
     count,
     constraints,
-    locationLabels: fields.texts('location_labels'),
-    isolationLevel: fields.text('isolation_level'),
-    version: fields.whole('version'),
-    createdAt: fields.whole('create_timestamp'),
+    locationLabels: fields.strings('location_labels'),
+    isolationLevel: fields.string('isolation_level'),
+    version: fields.integer('version'),
+    createdAt: fields.integer('create_timestamp'),
   }
 }
 
 /** @throws InvalidPlacementRuleError */
 export function readGroup(json: unknown): RuleGroup {
   const fields = new Fields(json)
-  return { id: fields.text('id'), index: fields.whole('index'), override: fields.flag('override') }
+  return { id: fields.string('id'), index: fields.integer('index'), override: fields.flag('override') }
 }
 
 /** Parses two hex keys. Returns `undefined` if the end is not greater than the start. @throws InvalidHexKeyError */
-export function readRange(start: string, end: string): KeyRange | undefined {
+export function readRange(start: string, end: string): RegionRange | undefined {
   const [startKey, endKey] = [readHex(start), readHex(end)]
   return endKey.length > 0 && compareBytes(endKey, startKey) <= 0 ? undefined : { startKey, endKey }
 }
 
-function readHex(text: string): Uint8Array {
+function readHex(string: string): Uint8Array {
   try {
-    return fromHex(text)
+    return fromHex(string)
   } catch {
-    throw new InvalidHexKeyError(text)
+    throw new InvalidHexKeyError(string)
   }
 }
 
@@ -161,11 +160,11 @@ export class Fields {
     this.#fields = json as Readonly<Record<string, unknown>>
   }
 
-  text(name: string): string {
+  string(name: string): string {
     return this.#read(name, '', 'a string', (value) => typeof value === 'string')
   }
 
-  whole(name: string): number {
+  integer(name: string): number {
     return this.#read(name, 0, 'an integer', Number.isSafeInteger)
   }
 
@@ -177,14 +176,14 @@ export class Fields {
     return this.#read(name, [], 'a list', Array.isArray)
   }
 
-  texts(name: string): readonly string[] {
-    const isTexts = (value: unknown) => Array.isArray(value) && value.every((each) => typeof each === 'string')
-    return this.#read(name, [], 'a list of strings', isTexts)
+  strings(name: string): readonly string[] {
+    const isStrings = (value: unknown) => Array.isArray(value) && value.every((each) => typeof each === 'string')
+    return this.#read(name, [], 'a list of strings', isStrings)
   }
 
-  #read<T>(name: string, empty: T, takes: string, allows: (value: unknown) => boolean): T {
+  #read<T>(name: string, empty: T, expected: string, allows: (value: unknown) => boolean): T {
     const value = this.#fields[name] ?? empty
-    if (!allows(value)) throw new InvalidPlacementRuleError(`${name} should be ${takes}`)
+    if (!allows(value)) throw new InvalidPlacementRuleError(`${name} should be ${expected}`)
     return value as T
   }
 }

@@ -1,14 +1,14 @@
-import { StrataError, toHex } from '@stratakv/core'
+import { type RegionRange, StrataError, toHex } from '@stratakv/core'
 import type { PlacementRule, RuleGroup } from './placement-rule.ts'
-import { type KeyRange, RangeIndex } from './range-index.ts'
+import { RangeIndex } from './range-index.ts'
 
 /** Together the rules would leave a region without a leader, or without any rule. Nothing was changed. */
 export class RuleCoverageError extends StrataError {
   readonly code = 'PD_RULE_COVERAGE'
-  readonly violated: string
-  constructor(violated: string) {
-    super(`build rule list failed, ${violated}`)
-    this.violated = violated
+  readonly reason: string
+  constructor(reason: string) {
+    super(`build rule list failed, ${reason}`)
+    this.reason = reason
   }
 }
 
@@ -58,7 +58,7 @@ export class RuleIndex {
     const { segments } = this.#all
     if (segments.length === 0) throw new RuleCoverageError('no rule left')
     const applied = segments.flatMap(({ startKey, items }, at) => {
-      const range: KeyRange = { startKey, endKey: segments[at + 1]?.startKey ?? new Uint8Array(0) }
+      const range: RegionRange = { startKey, endKey: segments[at + 1]?.startKey ?? new Uint8Array(0) }
       const rules = appliedRules(items, set)
       checkRules(rules, range)
       return rules.map((item) => ({ range, item }))
@@ -75,20 +75,20 @@ export class RuleIndex {
   }
 
   /** The rules that apply to a region. `undefined` if the region crosses a rule boundary and must be split there. */
-  of(region: KeyRange): readonly PlacementRule[] | undefined {
+  of(region: RegionRange): readonly PlacementRule[] | undefined {
     return this.#applied.covering(region)
   }
 
   /** Number of peers that a region should have. @param role counts only voters or only learners */
-  peerCount(region: KeyRange, role?: 'voter' | 'learner'): number {
+  peerCount(region: RegionRange, role?: 'voter' | 'learner'): number {
     const rules = this.of(region) ?? []
-    const isMeant = (rule: PlacementRule) => role === undefined || (rule.role === 'learner') === (role === 'learner')
-    return rules.filter(isMeant).reduce((sum, { count }) => sum + count, 0)
+    const matches = (rule: PlacementRule) => role === undefined || (rule.role === 'learner') === (role === 'learner')
+    return rules.filter(matches).reduce((sum, { count }) => sum + count, 0)
   }
 
   /** The rule boundaries within a range. Regions are split there, and are not merged across them. */
-  borders(range: KeyRange): Uint8Array[] {
-    return this.#all.borders(range)
+  boundaries(range: RegionRange): Uint8Array[] {
+    return this.#all.boundaries(range)
   }
 }
 
@@ -108,15 +108,15 @@ function appliedRules(rules: readonly PlacementRule[], set: RuleSet): PlacementR
   return [...applied, ...ofGroup]
 }
 
-function checkRules(rules: readonly PlacementRule[], { startKey, endKey }: KeyRange): void {
-  const refuse = (violated: string): never => {
-    throw new RuleCoverageError(`${violated} for range {${toHex(startKey)}, ${toHex(endKey)}}`)
+function checkRules(rules: readonly PlacementRule[], { startKey, endKey }: RegionRange): void {
+  const reject = (reason: string): never => {
+    throw new RuleCoverageError(`${reason} for range {${toHex(startKey)}, ${toHex(endKey)}}`)
   }
-  if (rules.length === 0) refuse('no rule')
+  if (rules.length === 0) reject('no rule')
   const countOf = (role: PlacementRule['role']) =>
     rules.reduce((sum, rule) => (rule.role === role ? sum + rule.count : sum), 0)
-  if (countOf('leader') > 1) refuse('multiple leader replicas')
-  if (countOf('leader') + countOf('voter') < 1) refuse('needs at least one leader or voter')
+  if (countOf('leader') > 1) reject('multiple leader replicas')
+  if (countOf('leader') + countOf('voter') < 1) reject('needs at least one leader or voter')
 }
 
 function compareText(left: string, right: string): number {

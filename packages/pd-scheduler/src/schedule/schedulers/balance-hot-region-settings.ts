@@ -10,7 +10,7 @@ export interface HotRegionSettings {
   /** Options for write-hot leader moves, write-hot peer moves, and all read-hot moves. */
   readonly options: Readonly<Record<'leader' | 'peer' | 'read', Options>>
   /** The same settings in PD's JSON format. */
-  readonly shown: SchedulerSettings
+  readonly json: SchedulerSettings
 }
 
 /**
@@ -26,7 +26,7 @@ const numbers = {
   'src-tolerance-ratio': 1.05,
   'dst-tolerance-ratio': 1.05,
 }
-const idleNumbers = {
+const ignoredNumbers = {
   'min-hot-query-rate': 10,
   'max-zombie-rounds': 3,
   'byte-rate-rank-step-ratio': 0.05,
@@ -47,9 +47,9 @@ const flags = { 'strict-picking-store': 'true', 'enable-for-tiflash': 'true' }
  * tools may match
  */
 export function hotRegionSettings(given: SchedulerSettings): HotRegionSettings {
-  const defaults = { ...numbers, ...idleNumbers, ...priorities, ...flags }
+  const defaults = { ...numbers, ...ignoredNumbers, ...priorities, ...flags }
   for (const field of Object.keys(given)) if (!(field in defaults)) throw invalid('config item not found')
-  const number = (field: keyof typeof numbers | keyof typeof idleNumbers): number => {
+  const number = (field: keyof typeof numbers | keyof typeof ignoredNumbers): number => {
     const value = given[field] ?? defaults[field]
     if (typeof value !== 'number' || !(value >= 0)) throw invalid(`${field} should be a non-negative number`)
     return value
@@ -59,24 +59,24 @@ export function hotRegionSettings(given: SchedulerSettings): HotRegionSettings {
     if (value !== 'true' && value !== 'false') throw invalid(`${field} should be true or false`)
     return value
   }
-  const shown = {
+  const json = {
     ...eachOf(numbers, (field) => number(field)),
-    ...eachOf(idleNumbers, (field) => number(field)),
+    ...eachOf(ignoredNumbers, (field) => number(field)),
     ...eachOf(priorities, (field) => prioritiesIn(given[field], priorities[field])),
     ...eachOf(flags, (field) => flag(field)),
   }
   const ratios = ['great-dec-ratio', 'minor-dec-ratio'] as const
   // With 1 or more, a move could be undone by the next one.
-  for (const field of ratios) if (shown[field] >= 1) throw invalid(`${field} should be less than 1`)
+  for (const field of ratios) if (json[field] >= 1) throw invalid(`${field} should be less than 1`)
   const options = (field: keyof typeof priorities): Options => ({
-    priorities: shown[field].map((name) => (name === 'key' ? 'keys' : 'bytes')) as [FlowMeasure, FlowMeasure],
-    minFlow: { bytes: shown['min-hot-byte-rate'], keys: shown['min-hot-key-rate'] },
-    sourceTolerance: shown['src-tolerance-ratio'],
-    targetTolerance: shown['dst-tolerance-ratio'],
-    isStrict: shown['strict-picking-store'] === 'true',
-    maxRatio: shown['great-dec-ratio'],
-    maxSecondRatio: shown['minor-dec-ratio'],
-    maxRegionCount: shown['max-peer-number'],
+    priorities: json[field].map((name) => (name === 'key' ? 'keys' : 'bytes')) as [FlowMeasure, FlowMeasure],
+    minFlow: { bytes: json['min-hot-byte-rate'], keys: json['min-hot-key-rate'] },
+    sourceTolerance: json['src-tolerance-ratio'],
+    targetTolerance: json['dst-tolerance-ratio'],
+    isStrict: json['strict-picking-store'] === 'true',
+    maxRatio: json['great-dec-ratio'],
+    maxSecondRatio: json['minor-dec-ratio'],
+    maxRegionCount: json['max-peer-number'],
   })
   return {
     options: {
@@ -84,23 +84,23 @@ export function hotRegionSettings(given: SchedulerSettings): HotRegionSettings {
       peer: options('write-peer-priorities'),
       read: options('read-priorities'),
     },
-    shown,
+    json,
   }
 }
 
 /** Priorities with `query`, which no store reports, become the default ones, as in PD. */
-function prioritiesIn(value: unknown, usual: readonly string[]): readonly string[] {
-  if (value === undefined) return usual
+function prioritiesIn(value: unknown, defaultPriorities: readonly string[]): readonly string[] {
+  if (value === undefined) return defaultPriorities
   const isList = Array.isArray(value) && value.length === 2 && value[0] !== value[1]
   if (!isList || !value.every((name) => ['byte', 'key', 'query'].includes(name)))
     throw invalid('priorities should be two of byte, key and query')
-  return value.includes('query') ? usual : value
+  return value.includes('query') ? defaultPriorities : value
 }
 
 function eachOf<K extends string, V>(fields: Readonly<Record<K, unknown>>, read: (field: K) => V): Record<K, V> {
   return Object.fromEntries((Object.keys(fields) as K[]).map((field) => [field, read(field)])) as Record<K, V>
 }
 
-function invalid(violated: string): InvalidSchedulerError {
-  return new InvalidSchedulerError(hotRegionName, violated)
+function invalid(reason: string): InvalidSchedulerError {
+  return new InvalidSchedulerError(hotRegionName, reason)
 }

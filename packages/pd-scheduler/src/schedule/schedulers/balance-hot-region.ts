@@ -1,10 +1,10 @@
-import { fraction, type Instant, type RegionId } from '@stratakv/core'
+import { type Instant, type RegionId, randomFraction } from '@stratakv/core'
 import type {
   ClusterScheduler,
+  ScheduleContext,
+  ScheduleResult,
   SchedulerSettings,
-  SchedulerTurn,
   SchedulerType,
-  SchedulerVerdict,
 } from '../cluster-scheduler.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { balanceFlow, type HotMove } from '../flow/flow-balance.ts'
@@ -15,12 +15,12 @@ import { type HotRegionSettings, hotRegionName, hotRegionSettings } from './bala
  * The interval resets to the minimum after a move, and grows by half while there is nothing to do (pd v6.1.0,
  * hot_region.go).
  */
-const minTurnMs = 1000
-const maxTurnMs = 20_000
+const minIntervalMs = 1000
+const maxIntervalMs = 20_000
 /** A moved region is not moved again for this long, so that its flow can be remeasured. */
-const restMs = 180_000
+const cooldownMs = 180_000
 /** Probability that a run tries to move a replica of a write-hot region before it tries a leader. */
-const replicaShare = 0.66
+const peerMoveProbability = 0.66
 
 /** Spreads hot regions over the stores to balance their traffic. */
 export const balanceHotRegionScheduler: SchedulerType = {
@@ -39,30 +39,36 @@ class HotRegionBalance implements ClusterScheduler {
   readonly #options: HotRegionSettings['options']
   #moving: readonly HotMove[] = []
   readonly #movedAt = new Map<RegionId, Instant>()
-  #turnMs = minTurnMs
+  #intervalMs = minIntervalMs
 
-  constructor({ shown, options }: HotRegionSettings) {
-    this.settings = shown
+  constructor({ json, options }: HotRegionSettings) {
+    this.settings = json
     this.#options = options
   }
 
-  plan(view: ClusterView, { now, random }: SchedulerTurn): SchedulerVerdict {
+  plan(view: ClusterView, { now, random }: ScheduleContext): ScheduleResult {
     this.#moving = this.#moving.filter(({ regionId }) => view.hasOperator(regionId))
-    for (const [id, at] of this.#movedAt) if (now - at >= restMs) this.#movedAt.delete(id)
-    const kinds: readonly FlowKind[] = fraction(random) < 0.5 ? ['write', 'read'] : ['read', 'write']
+    for (const [id, at] of this.#movedAt) if (now - at >= cooldownMs) this.#movedAt.delete(id)
+    const kinds: readonly FlowKind[] = randomFraction(random) < 0.5 ? ['write', 'read'] : ['read', 'write']
     for (const kind of kinds) {
-      const isReplicaFirst = kind === 'write' && fraction(random) < replicaShare
+      const isReplicaFirst = kind === 'write' && randomFraction(random) < peerMoveProbability
       for (const role of isReplicaFirst ? (['peer', 'leader'] as const) : (['leader', 'peer'] as const)) {
         const found = this.#find(view, kind, role)
         if (found === undefined) continue
         this.#moving = [...this.#moving, found.move]
         this.#movedAt.set(found.move.regionId, now)
-        this.#turnMs = minTurnMs
-        return { plans: [found.plan], nextMs: minTurnMs, isPaced: true }
+        this.#intervalMs = minIntervalMs
+        return { plans: [found.plan], nextRunMs: minIntervalMs, hasFixedInterval: true }
       }
     }
-    this.#turnMs = Math.min(maxTurnMs, this.#turnMs * 1.5)
-    return { plans: [], wantedCount: 0, held: this.#explain(view), nextMs: this.#turnMs, isPaced: true }
+    this.#intervalMs = Math.min(maxIntervalMs, this.#intervalMs * 1.5)
+    return {
+      plans: [],
+      pendingMoves: 0,
+      explanation: this.#explain(view),
+      nextRunMs: this.#intervalMs,
+      hasFixedInterval: true,
+    }
   }
 
   #find(view: ClusterView, kind: FlowKind, role: FlowRole) {

@@ -1,27 +1,26 @@
-import { below, type Random, type StoreId } from '@stratakv/core'
+import { type KeyRange, type Random, randomBelow, type StoreId } from '@stratakv/core'
 import type { RegionList } from '../../region-list.ts'
 import type { RegionState } from '../../region-state.ts'
-import type { SchedulerTurn, SchedulerVerdict } from '../cluster-scheduler.ts'
+import type { ScheduleContext, ScheduleResult } from '../cluster-scheduler.ts'
 import type { ClusterView, StoreView } from '../cluster-view.ts'
-import type { KeyRange } from '../key-ranges.ts'
 import { transferPlan } from '../leader-eviction.ts'
 import { LeaderLoads, weightOf } from '../leader-loads.ts'
-import { canMove, leadersToMove, mayGive } from '../leader-moves.ts'
+import { canBeLeaderSource, canMove, leadersToMove } from '../leader-moves.ts'
 import type { OperatorPlan } from '../operator-plan.ts'
-import { mayTakeLead } from '../placement/permitted-moves.ts'
-import { mayLead } from '../store-choice.ts'
+import { canBecomeLeader } from '../placement/permitted-moves.ts'
+import { canBeLeaderTarget } from '../store-filters.ts'
 import type { BalanceLeaderSettings } from './balance-leader-settings.ts'
 
 /** The interval resets to the minimum after a success, and grows by `idleGrowth` while nothing is found. */
-const minTurnMs = 10
-const maxTurnMs = 5000
+const minIntervalMs = 10
+const maxIntervalMs = 5000
 const idleGrowth = 1.3
 /** Random samples taken to find one movable region. */
-const drawCount = 10
+const sampleCount = 10
 /** Attempts per store and run. A store for which all attempts fail gets half as many in the next run. */
-const maxTryCount = 10
+const maxAttempts = 10
 /** `tolerant-size-ratio = 0` means: stores may differ by this many leaders on either side, with the policy `count`. */
-const toleranceDefault = 5
+const defaultTolerance = 5
 
 /**
  * The algorithm of PD 6.1 (server/schedulers/balance_leader.go and utils.go), for users who have tuned it: `batch`,
@@ -31,32 +30,32 @@ const toleranceDefault = 5
  */
 export class BatchedLeaderBalance {
   readonly #settings: BalanceLeaderSettings
-  readonly #tryCounts = new Map<StoreId, number>()
-  #turnMs = minTurnMs
+  readonly #attemptLimits = new Map<StoreId, number>()
+  #intervalMs = minIntervalMs
 
   constructor(settings: BalanceLeaderSettings) {
     this.#settings = settings
   }
 
-  plan(view: ClusterView, { random, roomCount, runningCount = 0 }: SchedulerTurn): SchedulerVerdict {
+  plan(view: ClusterView, { random, freeSlots, runningCount = 0 }: ScheduleContext): ScheduleResult {
     const { batch, ranges } = this.#settings
     const { schedulerMaxWaitingOperator: maxWaiting, leaderScheduleLimit: limit } = view.config
     // PD's default limit applies here even if it was not set explicitly.
-    const maxCount = Math.min(batch, maxWaiting, roomCount, limit - runningCount)
+    const maxCount = Math.min(batch, maxWaiting, freeSlots, limit - runningCount)
     if (maxCount <= 0) {
-      const held = `leader-schedule-limit ${limit} is reached; ${leadersToMove(view, true)} moves pending`
-      return { plans: [], held, nextMs: this.#turnMs, isPaced: true, hasLooked: false }
+      const explanation = `leader-schedule-limit ${limit} is reached; ${leadersToMove(view, true)} moves pending`
+      return { plans: [], explanation, nextRunMs: this.#intervalMs, hasFixedInterval: true, hasScanned: false }
     }
-    const plans = planBatch(view, random, { maxCount, ranges, tryCounts: this.#tryCounts })
-    this.#turnMs = plans.length > 0 ? minTurnMs : Math.min(maxTurnMs, this.#turnMs * idleGrowth)
-    const verdict = { plans, nextMs: this.#turnMs, isPaced: true, hasLooked: true }
-    if (plans.length === 0) return { ...verdict, held: 'no two stores differ by more than the tolerance' }
-    const wantedCount = Math.max(plans.length, leadersToMove(view, true))
+    const plans = planBatch(view, random, { maxCount, ranges, attemptLimits: this.#attemptLimits })
+    this.#intervalMs = plans.length > 0 ? minIntervalMs : Math.min(maxIntervalMs, this.#intervalMs * idleGrowth)
+    const result = { plans, nextRunMs: this.#intervalMs, hasFixedInterval: true, hasScanned: true }
+    if (plans.length === 0) return { ...result, explanation: 'no two stores differ by more than the tolerance' }
+    const pendingMoves = Math.max(plans.length, leadersToMove(view, true))
     if (plans.length === maxWaiting && maxWaiting < batch) {
-      const held = `scheduler-max-waiting-operator ${maxWaiting} truncates the batch of ${batch}`
-      return { ...verdict, wantedCount, held: `${held}; ${wantedCount - plans.length} moves pending` }
+      const explanation = `scheduler-max-waiting-operator ${maxWaiting} truncates the batch of ${batch}`
+      return { ...result, pendingMoves, explanation: `${explanation}; ${pendingMoves - plans.length} moves pending` }
     }
-    return { ...verdict, wantedCount }
+    return { ...result, pendingMoves }
   }
 }
 
@@ -64,20 +63,20 @@ interface BatchOptions {
   readonly maxCount: number
   readonly ranges: readonly KeyRange[]
   /** Attempts allowed per store. Updated in place for the next run. */
-  readonly tryCounts: Map<StoreId, number>
+  readonly attemptLimits: Map<StoreId, number>
 }
 
 /**
  * Alternates between transferring a leader out of the store with the highest score and into the store with the lowest.
  * A store for which no move is found is dropped from its list. No region is moved twice.
  */
-export function planBatch(view: ClusterView, random: Random, options: BatchOptions): OperatorPlan[] {
-  const { maxCount, tryCounts } = options
+function planBatch(view: ClusterView, random: Random, options: BatchOptions): OperatorPlan[] {
+  const { maxCount, attemptLimits } = options
   const plans: OperatorPlan[] = []
   const batch = new Batch(view, random, options.ranges, plans)
   const sides = [
-    { stores: view.stores.filter(mayGive), sign: -1, find: (store: StoreView) => batch.moveFrom(store) },
-    { stores: view.stores.filter(mayLead), sign: 1, find: (store: StoreView) => batch.moveTo(store) },
+    { stores: view.stores.filter(canBeLeaderSource), sign: -1, find: (store: StoreView) => batch.moveFrom(store) },
+    { stores: view.stores.filter(canBeLeaderTarget), sign: 1, find: (store: StoreView) => batch.moveTo(store) },
   ]
   while (plans.length < maxCount && sides.some(({ stores }) => stores.length > 0)) {
     for (const side of sides) {
@@ -86,10 +85,10 @@ export function planBatch(view: ClusterView, random: Random, options: BatchOptio
       side.stores.sort((left, right) => side.sign * (batch.loads.score(left) - batch.loads.score(right)))
       const store = side.stores[0]
       if (store === undefined) continue
-      const tryCount = tryCounts.get(store.id) ?? maxTryCount
+      const attemptLimit = attemptLimits.get(store.id) ?? maxAttempts
       let plan: OperatorPlan | undefined
-      for (let tries = 0; tries < tryCount && plan === undefined; tries++) plan = side.find(store)
-      tryCounts.set(store.id, plan === undefined ? Math.max(1, tryCount >> 1) : maxTryCount)
+      for (let attempt = 0; attempt < attemptLimit && plan === undefined; attempt++) plan = side.find(store)
+      attemptLimits.set(store.id, plan === undefined ? Math.max(1, attemptLimit >> 1) : maxAttempts)
       if (plan === undefined) side.stores.shift()
       else batch.add(plan)
     }
@@ -118,28 +117,28 @@ class Batch {
   }
 
   moveFrom(source: StoreView): OperatorPlan | undefined {
-    const state = this.#draw(this.#view.regions.leadersOn(source.id))
+    const state = this.#sample(this.#view.regions.leadersOn(source.id))
     if (state === undefined) return undefined
     const targets = state.region.peers
-      .filter(({ storeId }) => storeId !== source.id && mayTakeLead(state, storeId, this.#view))
+      .filter(({ storeId }) => storeId !== source.id && canBecomeLeader(state, storeId, this.#view))
       .map(({ storeId }) => this.#view.store(storeId)!)
-      .filter(mayLead)
+      .filter(canBeLeaderTarget)
       .sort((left, right) => this.loads.score(left) - this.loads.score(right))
-    const target = targets.find((store) => this.#isWorthIt(source, store, state))
+    const target = targets.find((store) => this.#shouldBalance(source, store, state))
     return target && transferPlan(state, target.id, 'balance-leader')
   }
 
   moveTo(target: StoreView): OperatorPlan | undefined {
-    const state = this.#draw(this.#view.regions.followersOn(target.id))
+    const state = this.#sample(this.#view.regions.followersOn(target.id))
     const source = this.#view.store(state?.leader?.storeId ?? 0)
-    if (state === undefined || source === undefined || !mayGive(source)) return undefined
-    const mayMove = mayTakeLead(state, target.id, this.#view) && this.#isWorthIt(source, target, state)
+    if (state === undefined || source === undefined || !canBeLeaderSource(source)) return undefined
+    const mayMove = canBecomeLeader(state, target.id, this.#view) && this.#shouldBalance(source, target, state)
     return mayMove ? transferPlan(state, target.id, 'balance-leader') : undefined
   }
 
-  #draw(list: RegionList): RegionState | undefined {
-    for (let draw = 0; draw < drawCount && list.count > 0; draw++) {
-      const state = this.#view.regions.byId(list.at(below(this.#random, list.count)))
+  #sample(list: RegionList): RegionState | undefined {
+    for (let sample = 0; sample < sampleCount && list.count > 0; sample++) {
+      const state = this.#view.regions.byId(list.at(randomBelow(this.#random, list.count)))
       if (state === undefined || this.#plans.some((plan) => plan.state.region.id === state.region.id)) continue
       if (canMove(state, this.#view, this.#ranges)) return state
     }
@@ -147,7 +146,7 @@ class Batch {
   }
 
   /** True when the scores differ by more than the tolerance on both sides, and by what running transfers may still change. */
-  #isWorthIt(source: StoreView, target: StoreView, state: RegionState): boolean {
+  #shouldBalance(source: StoreView, target: StoreView, state: RegionState): boolean {
     const tolerance = toleranceOf(this.#view, state)
     const score = (store: StoreView, sign: 1 | -1) => {
       const now = this.#view.config.leaderSchedulePolicy === 'size' ? store.load.leaderSizeMiB : store.load.leaderCount
@@ -160,7 +159,7 @@ class Batch {
 /** The difference in load that is tolerated on either side of a move, in leaders or in MiB. */
 function toleranceOf({ config, stores }: ClusterView, { approximateSizeMiB }: RegionState): number {
   const ratio = config.tolerantSizeRatio
-  if (config.leaderSchedulePolicy === 'count') return ratio === 0 ? toleranceDefault : Math.floor(ratio)
+  if (config.leaderSchedulePolicy === 'count') return ratio === 0 ? defaultTolerance : Math.floor(ratio)
   const regionCounts = stores.map(({ load }) => load.regionCount)
   const regionCount = regionCounts.reduce((sum, count) => sum + count, 0)
   const meanSizeMiB = stores.reduce((sum, { load }) => sum + load.regionSizeMiB, 0) / Math.max(1, regionCount)

@@ -1,7 +1,7 @@
+import type { KeyRange } from '@stratakv/core'
 import { InvalidSchedulerError } from '../../errors.ts'
 import type { SchedulerSettings } from '../cluster-scheduler.ts'
 import { allKeysJson, keyRangesOf } from '../key-range-json.ts'
-import type { KeyRange } from '../key-ranges.ts'
 
 export const balanceLeaderName = 'balance-leader-scheduler'
 
@@ -11,10 +11,10 @@ export interface BalanceLeaderSettings {
   /** Only regions that are completely within one of these are moved. */
   readonly ranges: readonly KeyRange[]
   /** The same settings in PD's JSON format. */
-  readonly shown: SchedulerSettings
+  readonly json: SchedulerSettings
 }
 
-const batchDefault = 4
+const defaultBatch = 4
 const maxBatch = 10
 
 /**
@@ -25,17 +25,17 @@ const maxBatch = 10
 export function balanceLeaderSettings(given: SchedulerSettings): BalanceLeaderSettings {
   const { batch: givenBatch, ranges: givenRanges, ...others } = given
   if (Object.keys(others).length > 0) throw new InvalidSchedulerError(balanceLeaderName, 'config item not found')
-  const batch = givenBatch === undefined || givenBatch === 0 ? batchDefault : givenBatch
+  const batch = givenBatch === undefined || givenBatch === 0 ? defaultBatch : givenBatch
   if (typeof batch !== 'number' || !Number.isInteger(batch) || batch < 1 || batch > maxBatch) {
     throw new InvalidSchedulerError(
       balanceLeaderName,
       `invalid batch size which should be an integer between 1 and ${maxBatch}`,
     )
   }
-  const shownRanges = givenRanges ?? [allKeysJson]
-  const ranges = keyRangesOf(shownRanges)
+  const rangesJson = givenRanges ?? [allKeysJson]
+  const ranges = keyRangesOf(rangesJson)
   if (ranges === undefined || ranges.length === 0) {
     throw new InvalidSchedulerError(balanceLeaderName, 'ranges should be a list of key ranges')
   }
-  return { batch, ranges, shown: { ranges: shownRanges, batch } }
+  return { batch, ranges, json: { ranges: rangesJson, batch } }
 }

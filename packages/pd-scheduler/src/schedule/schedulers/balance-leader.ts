@@ -14,10 +14,10 @@ export const balanceLeaderScheduler: SchedulerType = {
     return {
       name: balanceLeaderName,
       kind: 'leader',
-      settings: settings.shown,
+      settings: settings.json,
       maxRunning: Number.POSITIVE_INFINITY,
       // The option can change at run time.
-      plan: (view, turn) => (view.config.leaderBalance === 'adaptive' ? adaptive : batched).plan(view, turn),
+      plan: (view, context) => (view.config.leaderBalance === 'adaptive' ? adaptive : batched).plan(view, context),
     }
   },
 }

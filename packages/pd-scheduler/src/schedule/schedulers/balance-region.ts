@@ -1,7 +1,7 @@
 import { balanceRegions } from '../balance.ts'
 import type { ClusterScheduler, SchedulerType } from '../cluster-scheduler.ts'
 
-const idleMs = 500
+const idleIntervalMs = 500
 
 /** Balances the replica counts of the stores. */
 export const balanceRegionScheduler: SchedulerType = {
@@ -13,8 +13,8 @@ export const balanceRegionScheduler: SchedulerType = {
     settings,
     plan(view, { random }) {
       const plan = balanceRegions(view, random)
-      if (plan === undefined) return { plans: [], held: 'the replicas are balanced', nextMs: idleMs }
-      return { plans: [plan], nextMs: 0 }
+      if (plan === undefined) return { plans: [], explanation: 'the replicas are balanced', nextRunMs: idleIntervalMs }
+      return { plans: [plan], nextRunMs: 0 }
     },
   }),
 }

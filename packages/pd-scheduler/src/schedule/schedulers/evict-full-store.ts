@@ -1,6 +1,6 @@
 import { MiB } from '@stratakv/core'
 import type { SchedulerType } from '../cluster-scheduler.ts'
-import { evictFromUnwellStores, type StoreTrouble } from '../unwell-stores.ts'
+import { createUnhealthyStoreEvictor, type EvictionPolicy } from '../unhealthy-stores.ts'
 
 const name = 'evict-full-store-scheduler'
 
@@ -10,20 +10,20 @@ const name = 'evict-full-store-scheduler'
  */
 const fullBytes = MiB(64)
 /** Twice the threshold, so that a single compaction does not make the store flap between full and recovered. */
-const roomyBytes = MiB(128)
+const recoveredBytes = MiB(128)
 
-const fullness: StoreTrouble = {
+const diskFull: EvictionPolicy = {
   reason: 'evict-full-store',
-  ill(stores) {
+  unhealthy(stores) {
     const up = stores.filter(({ state }) => state === 'Up')
     // A store without a disk, as in memory, reports no capacity. Nothing is known about its space.
     const full = up.filter(({ capacityBytes, availableBytes }) => capacityBytes > 0 && availableBytes < fullBytes)
     // If all stores are full, for example because they share a disk, moving leaders does not help.
     return full.length < up.length ? full : []
   },
-  isWell: ({ availableBytes }) => availableBytes >= roomyBytes,
+  isHealthy: ({ availableBytes }) => availableBytes >= recoveredBytes,
   describe: (id) => `store ${id} is out of disk space`,
-  none: 'no store needs eviction for lack of disk space',
+  idleMessage: 'no store needs eviction for lack of disk space',
 }
 
 /**
@@ -33,5 +33,5 @@ const fullness: StoreTrouble = {
 export const evictFullStoreScheduler: SchedulerType = {
   name,
   isDefault: true,
-  create: (settings) => evictFromUnwellStores(name, settings, fullness),
+  create: (settings) => createUnhealthyStoreEvictor(name, settings, diskFull),
 }

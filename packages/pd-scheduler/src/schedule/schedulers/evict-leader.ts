@@ -1,5 +1,5 @@
 import type { ClusterScheduler, SchedulerType } from '../cluster-scheduler.ts'
-import { evictLeaders, maxEvictionsRunning } from '../leader-eviction.ts'
+import { evictLeaders, maxConcurrentEvictions } from '../leader-eviction.ts'
 import { requestedStore, storeRangesOf, withoutStore, withStore } from '../store-ranges.ts'
 
 const name = 'evict-leader-scheduler'
@@ -17,11 +17,11 @@ export const evictLeaderScheduler: SchedulerType = {
       name,
       kind: 'leader',
       settings,
-      maxRunning: maxEvictionsRunning,
+      maxRunning: maxConcurrentEvictions,
       pausedStores: stores.map(({ id }) => id),
-      plan: (view, turn) => evictLeaders(view, stores, 'evict-leader', turn),
+      plan: (view, context) => evictLeaders(view, stores, 'evict-leader', context),
     }
   },
-  change: (present, request, view) => withStore(present, requestedStore(name, request, view), request.ranges),
-  withoutStore: (present, id) => withoutStore(name, present, id),
+  change: (current, request, view) => withStore(current, requestedStore(name, request, view), request.ranges),
+  withoutStore: (current, id) => withoutStore(name, current, id),
 }

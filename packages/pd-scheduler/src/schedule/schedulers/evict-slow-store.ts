@@ -1,23 +1,23 @@
 import type { SchedulerType } from '../cluster-scheduler.ts'
-import { evictFromUnwellStores, type StoreTrouble } from '../unwell-stores.ts'
+import { createUnhealthyStoreEvictor, type EvictionPolicy } from '../unhealthy-stores.ts'
 
 const name = 'evict-slow-store-scheduler'
 
 /** Slow score thresholds, as in PD 6.1: a store is evicted at the maximum score and has recovered at the minimum. */
 const evictScore = 100
 const suspectScore = 80
-const wellScore = 1
+const recoveredScore = 1
 
-const slowness: StoreTrouble = {
+const slowDisk: EvictionPolicy = {
   reason: 'evict-slow-store',
-  ill(stores) {
+  unhealthy(stores) {
     // If several stores are slow, the cause is the load or the network, and eviction would not help.
     const suspects = stores.filter(({ state, slowScore }) => state === 'Up' && slowScore >= suspectScore)
     return suspects.length === 1 ? suspects.filter(({ slowScore }) => slowScore >= evictScore) : []
   },
-  isWell: ({ slowScore }) => slowScore <= wellScore,
+  isHealthy: ({ slowScore }) => slowScore <= recoveredScore,
   describe: (id) => `store ${id} is slow`,
-  none: 'no store needs eviction for slowness',
+  idleMessage: 'no store needs eviction for slowness',
 }
 
 /**
@@ -27,5 +27,5 @@ const slowness: StoreTrouble = {
 export const evictSlowStoreScheduler: SchedulerType = {
   name,
   isDefault: true,
-  create: (settings) => evictFromUnwellStores(name, settings, slowness),
+  create: (settings) => createUnhealthyStoreEvictor(name, settings, slowDisk),
 }

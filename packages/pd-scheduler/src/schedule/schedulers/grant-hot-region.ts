@@ -4,14 +4,14 @@ import type { RegionState } from '../../region-state.ts'
 import type { ClusterScheduler, SchedulerSettings, SchedulerType } from '../cluster-scheduler.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { hottestRegions } from '../flow/hottest-regions.ts'
-import { followersThatCaughtUp, transferPlan } from '../leader-eviction.ts'
+import { caughtUpFollowers, transferPlan } from '../leader-eviction.ts'
 import type { OperatorPlan } from '../operator-plan.ts'
-import { mayTakeLead } from '../placement/permitted-moves.ts'
-import { isSettled } from '../region-health.ts'
+import { canBecomeLeader } from '../placement/permitted-moves.ts'
+import { isHealthyAndReplicated } from '../region-health.ts'
 import { replicaMove, replicaTargets } from '../replica-move.ts'
 
 const name = 'grant-hot-region-scheduler'
-const turnMs = 1000
+const intervalMs = 1000
 
 /** Keeps hot regions on the given stores, and their leaders on one of them. */
 export const grantHotRegionScheduler: SchedulerType = {
@@ -19,22 +19,27 @@ export const grantHotRegionScheduler: SchedulerType = {
   isDefault: false,
   create(settings): ClusterScheduler {
     const { 'store-leader-id': leader, 'store-id': stores } = settings
-    const isSound = Number.isSafeInteger(leader) && Array.isArray(stores) && stores.every(Number.isSafeInteger)
-    if (!isSound) throw new InvalidSchedulerError(name, 'missing store id')
+    const isValid = Number.isSafeInteger(leader) && Array.isArray(stores) && stores.every(Number.isSafeInteger)
+    if (!isValid) throw new InvalidSchedulerError(name, 'missing store id')
     if (!stores.includes(leader))
       throw new InvalidSchedulerError(name, 'store-leader-id must be one of the stores in store-id')
     return {
       name,
       kind: 'hot-region',
       settings,
-      plan(view, { roomCount }) {
+      plan(view, { freeSlots }) {
         const plans: OperatorPlan[] = []
         for (const state of hottestRegions(view)) {
-          const plan = plans.length < roomCount ? movePlan(view, state, leader as StoreId, stores) : undefined
+          const plan = plans.length < freeSlots ? movePlan(view, state, leader as StoreId, stores) : undefined
           if (plan !== undefined) plans.push(plan)
         }
-        if (plans.length > 0) return { plans, nextMs: turnMs, isPaced: true }
-        return { plans, wantedCount: 0, held: 'no hot region can move to the chosen stores now', nextMs: turnMs }
+        if (plans.length > 0) return { plans, nextRunMs: intervalMs, hasFixedInterval: true }
+        return {
+          plans,
+          pendingMoves: 0,
+          explanation: 'no hot region can move to the chosen stores now',
+          nextRunMs: intervalMs,
+        }
       },
     }
   },
@@ -60,9 +65,10 @@ function movePlan(
     if (source !== undefined && target !== undefined)
       return replicaMove(view, state, source, target, { reason: 'grant-hot-region-move', kind: 'hot-region' })
   }
-  if (state.leader?.storeId === leader || !followersThatCaughtUp(state).includes(leader)) return undefined
-  if (view.hasOperator(state.region.id) || !view.isHeard(state) || !isSettled(state, view)) return undefined
-  if (!mayTakeLead(state, leader, view)) return undefined
+  if (state.leader?.storeId === leader || !caughtUpFollowers(state).includes(leader)) return undefined
+  if (view.hasOperator(state.region.id) || !view.hasLeaderStream(state) || !isHealthyAndReplicated(state, view))
+    return undefined
+  if (!canBecomeLeader(state, leader, view)) return undefined
   return { ...transferPlan(state, leader, 'grant-hot-region-leader'), kind: 'hot-region' }
 }
 

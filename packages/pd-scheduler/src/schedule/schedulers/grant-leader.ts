@@ -1,17 +1,17 @@
 import type { StoreId } from '@stratakv/core'
 import type { RegionState } from '../../region-state.ts'
-import type { ClusterScheduler, SchedulerTurn, SchedulerType, SchedulerVerdict } from '../cluster-scheduler.ts'
+import type { ClusterScheduler, ScheduleContext, ScheduleResult, SchedulerType } from '../cluster-scheduler.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { isWithin } from '../key-ranges.ts'
-import { followersThatCaughtUp, maxEvictionsRunning, transferPlan } from '../leader-eviction.ts'
+import { caughtUpFollowers, maxConcurrentEvictions, transferPlan } from '../leader-eviction.ts'
 import type { OperatorPlan } from '../operator-plan.ts'
 import { rulesAllowLeader } from '../placement/permitted-moves.ts'
 import { isSchedulingDenied } from '../placement/region-label.ts'
-import { drawRegions } from '../region-draw.ts'
+import { sampleRegions } from '../region-sampling.ts'
 import { requestedStore, type StoreRanges, storeRangesOf, withoutStore, withStore } from '../store-ranges.ts'
 
 const name = 'grant-leader-scheduler'
-const idleMs = 500
+const idleIntervalMs = 500
 
 /**
  * Transfers the leaders of all regions with a replica on the given stores to those stores. One scheduler covers several
@@ -26,20 +26,20 @@ export const grantLeaderScheduler: SchedulerType = {
       name,
       kind: 'leader',
       settings,
-      maxRunning: maxEvictionsRunning,
+      maxRunning: maxConcurrentEvictions,
       pausedStores: stores.map(({ id }) => id),
-      plan: (view, turn) => grantLeaders(view, stores, turn),
+      plan: (view, context) => grantLeaders(view, stores, context),
     }
   },
-  change: (present, request, view) => withStore(present, requestedStore(name, request, view), request.ranges),
-  withoutStore: (present, id) => withoutStore(name, present, id),
+  change: (current, request, view) => withStore(current, requestedStore(name, request, view), request.ranges),
+  withoutStore: (current, id) => withoutStore(name, current, id),
 }
 
 function grantLeaders(
   view: ClusterView,
   stores: readonly StoreRanges[],
-  { roomCount, random }: SchedulerTurn,
-): SchedulerVerdict {
+  { freeSlots, random }: ScheduleContext,
+): ScheduleResult {
   const plans: OperatorPlan[] = []
   const taken = new Set<number>()
   const isGranted = ({ region }: RegionState, id: StoreId) =>
@@ -47,20 +47,25 @@ function grantLeaders(
   for (const { id, ranges } of stores) {
     const store = view.store(id)
     if (store?.state !== 'Up' || store.isBusy) continue
-    for (const state of drawRegions(view.regions.followersOn(id), view, random)) {
-      if (plans.length === roomCount) return { plans, nextMs: 0 }
+    for (const state of sampleRegions(view.regions.followersOn(id), view, random)) {
+      if (plans.length === freeSlots) return { plans, nextRunMs: 0 }
       const { region, leader } = state
       // If a region has replicas on two granted stores, keep its current leader. Otherwise leadership would bounce
       // between them.
       if (leader === undefined || isGranted(state, leader.storeId) || !isWithin(region, ranges)) continue
-      if (taken.has(region.id) || view.hasOperator(region.id) || !view.isHeard(state)) continue
+      if (taken.has(region.id) || view.hasOperator(region.id) || !view.hasLeaderStream(state)) continue
       if (isSchedulingDenied(region, view.labels) || !rulesAllowLeader(state, id, view)) continue
-      if (!followersThatCaughtUp(state).includes(id)) continue
+      if (!caughtUpFollowers(state).includes(id)) continue
       taken.add(region.id)
       plans.push(transferPlan(state, id, 'grant-leader'))
     }
   }
-  if (plans.length > 0) return { plans, wantedCount: plans.length, nextMs: idleMs }
+  if (plans.length > 0) return { plans, pendingMoves: plans.length, nextRunMs: idleIntervalMs }
   const names = stores.map(({ id }) => id).join(', ')
-  return { plans, held: `no other leader can be transferred to store ${names} now`, wantedCount: 0, nextMs: idleMs }
+  return {
+    plans,
+    explanation: `no other leader can be transferred to store ${names} now`,
+    pendingMoves: 0,
+    nextRunMs: idleIntervalMs,
+  }
 }

@@ -1,10 +1,10 @@
 import { InvalidSchedulerError } from '../../errors.ts'
 import type { ClusterScheduler, SchedulerType } from '../cluster-scheduler.ts'
 import { allKeysJson, keyRangesOf } from '../key-range-json.ts'
-import { evictLeaders, maxEvictionsRunning } from '../leader-eviction.ts'
+import { evictLeaders, maxConcurrentEvictions } from '../leader-eviction.ts'
 
 const name = 'label-scheduler'
-const idleMs = 500
+const idleIntervalMs = 500
 
 /** Moves leaders off stores with a label that has the property `reject-leader` (`pd-ctl config set label-property reject-leader KEY VALUE`). */
 export const labelScheduler: SchedulerType = {
@@ -18,11 +18,15 @@ export const labelScheduler: SchedulerType = {
       name,
       kind: 'leader',
       settings,
-      maxRunning: maxEvictionsRunning,
-      plan(view, turn) {
+      maxRunning: maxConcurrentEvictions,
+      plan(view, context) {
         const stores = view.stores.filter(({ isLeaderRejected }) => isLeaderRejected).map(({ id }) => ({ id, ranges }))
-        if (stores.length > 0) return evictLeaders(view, stores, 'label-reject-leader', turn)
-        return { plans: [], held: 'no store has a label with the property reject-leader', nextMs: idleMs }
+        if (stores.length > 0) return evictLeaders(view, stores, 'label-reject-leader', context)
+        return {
+          plans: [],
+          explanation: 'no store has a label with the property reject-leader',
+          nextRunMs: idleIntervalMs,
+        }
       },
     }
   },

@@ -1,21 +1,21 @@
-import { below, compareBytes, type Random, type RegionId, type StoreId } from '@stratakv/core'
+import { compareBytes, type KeyRange, type Random, type RegionId, randomBelow, type StoreId } from '@stratakv/core'
 import { InvalidSchedulerError } from '../../errors.ts'
 import type { RegionState } from '../../region-state.ts'
-import type { ClusterScheduler, SchedulerSettings, SchedulerType, SchedulerVerdict } from '../cluster-scheduler.ts'
+import type { ClusterScheduler, ScheduleResult, SchedulerSettings, SchedulerType } from '../cluster-scheduler.ts'
 import type { ClusterView, StoreView } from '../cluster-view.ts'
-import { isWithin, type KeyRange } from '../key-ranges.ts'
-import { followersThatCaughtUp, transferPlan } from '../leader-eviction.ts'
+import { isWithin } from '../key-ranges.ts'
+import { caughtUpFollowers, transferPlan } from '../leader-eviction.ts'
 import type { OperatorPlan } from '../operator-plan.ts'
-import { mayTakeLead } from '../placement/permitted-moves.ts'
+import { canBecomeLeader } from '../placement/permitted-moves.ts'
 import { isSchedulingDenied } from '../placement/region-label.ts'
 import { replicaMove, replicaTargets } from '../replica-move.ts'
-import { mayLead, storesOf } from '../store-choice.ts'
+import { canBeLeaderTarget, storesOf } from '../store-filters.ts'
 
 /** PD's type name. An instance is named `scatter-range-NAME`. */
 const typeName = 'scatter-range'
-const busyMs = 500
+const busyIntervalMs = 500
 /** Longer, because each run scans all regions of the range. */
-const evenMs = 5000
+const balancedIntervalMs = 5000
 /** Moves that run at the same time. */
 const maxMoves = 16
 
@@ -27,7 +27,7 @@ export const scatterRangeScheduler: SchedulerType = {
   name: typeName,
   isDefault: false,
   create(settings): ClusterScheduler {
-    const name = textIn(settings, 'range-name')
+    const name = stringField(settings, 'range-name')
     const range = { start: keyOf(settings, 'start-key'), end: keyOf(settings, 'end-key') }
     if (name === '') throw new InvalidSchedulerError(typeName, 'the range name is empty')
     if (range.end.length > 0 && compareBytes(range.start, range.end) >= 0)
@@ -39,38 +39,39 @@ export const scatterRangeScheduler: SchedulerType = {
       kind: 'range',
       settings,
       maxRunning: maxMoves,
-      plan(view, { random, roomCount }) {
+      plan(view, { random, freeSlots }) {
         moving = moving.filter((id) => view.hasOperator(id))
-        if (moving.length > 0) return underWay(moving.length)
-        const plans = new RangeBalance(view, range, name, random).plans(Math.min(roomCount, maxMoves))
+        if (moving.length > 0) return inFlightResult(moving.length)
+        const plans = new RangeBalance(view, range, name, random).plans(Math.min(freeSlots, maxMoves))
         moving = plans.map(({ state }) => state.region.id)
-        if (plans.length === 0) return { plans, wantedCount: 0, held: `range ${name} is balanced`, nextMs: evenMs }
-        return { plans, nextMs: busyMs }
+        if (plans.length === 0)
+          return { plans, pendingMoves: 0, explanation: `range ${name} is balanced`, nextRunMs: balancedIntervalMs }
+        return { plans, nextRunMs: busyIntervalMs }
       },
     }
   },
-  change(present, request) {
-    if (present['range-name'] === undefined) {
-      const asked = (field: string) => unescaped(textIn(request, field))
+  change(current, request) {
+    if (current['range-name'] === undefined) {
+      const decodeField = (field: string) => queryUnescape(stringField(request, field))
       return {
-        'range-name': textIn(request, 'range_name'),
-        'start-key': asked('start_key'),
-        'end-key': asked('end_key'),
+        'range-name': stringField(request, 'range_name'),
+        'start-key': decodeField('start_key'),
+        'end-key': decodeField('end_key'),
       }
     }
-    const { 'range-name': name = present['range-name'], 'start-key': start, 'end-key': end } = request
-    if (name !== present['range-name'])
+    const { 'range-name': name = current['range-name'], 'start-key': start, 'end-key': end } = request
+    if (name !== current['range-name'])
       throw new InvalidSchedulerError(typeName, 'Cannot change the range name, please delete this schedule')
     return {
-      ...present,
+      ...current,
       ...(start !== undefined && { 'start-key': start }),
       ...(end !== undefined && { 'end-key': end }),
     }
   },
 }
 
-function underWay(count: number): SchedulerVerdict {
-  return { plans: [], wantedCount: count, held: `${count} moves are in flight`, nextMs: busyMs }
+function inFlightResult(count: number): ScheduleResult {
+  return { plans: [], pendingMoves: count, explanation: `${count} moves are in flight`, nextRunMs: busyIntervalMs }
 }
 
 /** Plans the moves of one range. The counts include moves that are already planned. */
@@ -86,7 +87,7 @@ class RangeBalance {
     this.#view = view
     this.#name = name
     const states = view.regions.scan(range.start, range.end, 0).filter(({ region }) => isWithin(region, [range]))
-    const start = states.length === 0 ? 0 : below(random, states.length)
+    const start = states.length === 0 ? 0 : randomBelow(random, states.length)
     this.#states = [...states.slice(start), ...states.slice(0, start)]
     for (const { region, leader } of states) {
       for (const { storeId } of region.peers) add(this.#replicas, storeId, 1)
@@ -107,16 +108,16 @@ class RangeBalance {
 
   #moveReplica(): OperatorPlan | undefined {
     const stores = ordered(this.#view.stores, this.#replicas, ({ state }) => state === 'Up')
-    for (const source of givers(stores, this.#replicas)) {
+    for (const source of sourcesOf(stores, this.#replicas)) {
       for (const state of this.#states) {
-        if (this.#moved.has(state.region.id) || !holds(state, source)) continue
+        if (this.#moved.has(state.region.id) || !hasPeerOn(state, source)) continue
         const targets = replicaTargets(this.#view, state, source)
         const [target] = ordered(targets, this.#replicas)
-        if (target === undefined || !isWorthIt(this.#replicas, source, target)) continue
+        if (target === undefined || !shouldBalance(this.#replicas, source, target)) continue
         add(this.#replicas, source.id, -1)
         add(this.#replicas, target.id, 1)
-        const why = { reason: `scatter-range-region-${this.#name}`, kind: 'range' } as const
-        const plan = replicaMove(this.#view, state, source, target, why)
+        const descriptor = { reason: `scatter-range-region-${this.#name}`, kind: 'range' } as const
+        const plan = replicaMove(this.#view, state, source, target, descriptor)
         if (plan.leader !== undefined) {
           add(this.#leaders, source.id, -1)
           add(this.#leaders, target.id, 1)
@@ -128,16 +129,16 @@ class RangeBalance {
   }
 
   #moveLeader(): OperatorPlan | undefined {
-    const stores = ordered(this.#view.stores, this.#leaders, mayLead)
-    for (const source of givers(stores, this.#leaders)) {
+    const stores = ordered(this.#view.stores, this.#leaders, canBeLeaderTarget)
+    for (const source of sourcesOf(stores, this.#leaders)) {
       for (const state of this.#states) {
         const { region, leader } = state
         if (leader?.storeId !== source.id || this.#moved.has(region.id)) continue
-        if (this.#view.hasOperator(region.id) || !this.#view.isHeard(state)) continue
+        if (this.#view.hasOperator(region.id) || !this.#view.hasLeaderStream(state)) continue
         if (isSchedulingDenied(region, this.#view.labels)) continue
-        const followers = followersThatCaughtUp(state).filter((id) => mayTakeLead(state, id, this.#view))
+        const followers = caughtUpFollowers(state).filter((id) => canBecomeLeader(state, id, this.#view))
         const [target] = ordered(storesOf(this.#view, followers), this.#leaders)
-        if (target === undefined || !isWorthIt(this.#leaders, source, target)) continue
+        if (target === undefined || !shouldBalance(this.#leaders, source, target)) continue
         add(this.#leaders, source.id, -1)
         add(this.#leaders, target.id, 1)
         return { ...transferPlan(state, target.id, `scatter-range-leader-${this.#name}`), kind: 'range' }
@@ -150,21 +151,21 @@ class RangeBalance {
 type Counts = Map<StoreId, number>
 
 /** A difference of one cannot become smaller. */
-function isWorthIt(counts: Counts, source: StoreView, target: StoreView): boolean {
+function shouldBalance(counts: Counts, source: StoreView, target: StoreView): boolean {
   return (counts.get(source.id) ?? 0) - (counts.get(target.id) ?? 0) >= 2
 }
 
 /** The stores whose count exceeds the minimum by at least two, highest first. */
-function givers(stores: readonly StoreView[], counts: Counts): StoreView[] {
+function sourcesOf(stores: readonly StoreView[], counts: Counts): StoreView[] {
   const [least] = stores
-  return least === undefined ? [] : stores.filter((store) => isWorthIt(counts, store, least)).reverse()
+  return least === undefined ? [] : stores.filter((store) => shouldBalance(counts, store, least)).reverse()
 }
 
 function ordered(stores: readonly StoreView[], counts: Counts, fits: (store: StoreView) => boolean = () => true) {
   return stores.filter(fits).sort((left, right) => (counts.get(left.id) ?? 0) - (counts.get(right.id) ?? 0))
 }
 
-function holds({ region }: RegionState, { id }: StoreView): boolean {
+function hasPeerOn({ region }: RegionState, { id }: StoreView): boolean {
   return region.peers.some(({ storeId }) => storeId === id)
 }
 
@@ -173,7 +174,7 @@ function add(counts: Counts, id: StoreId, change: number): void {
 }
 
 /** @throws InvalidSchedulerError */
-function textIn(given: SchedulerSettings, field: string): string {
+function stringField(given: SchedulerSettings, field: string): string {
   const text = given[field]
   if (typeof text !== 'string') throw new InvalidSchedulerError(typeName, `the option ${field} does not exist`)
   return text
@@ -184,11 +185,11 @@ function textIn(given: SchedulerSettings, field: string): string {
  * bytes.
  */
 function keyOf(settings: SchedulerSettings, field: string): Uint8Array {
-  return Uint8Array.from(textIn(settings, field), (unit) => unit.charCodeAt(0))
+  return Uint8Array.from(stringField(settings, field), (unit) => unit.charCodeAt(0))
 }
 
 /** Undoes Go's QueryEscape, with which pd-ctl sends keys. @throws InvalidSchedulerError */
-function unescaped(text: string): string {
+function queryUnescape(text: string): string {
   if (/%(?![0-9a-fA-F]{2})/.test(text)) throw new InvalidSchedulerError(typeName, `invalid URL escape in "${text}"`)
   const bytes = text.replaceAll('+', ' ')
   return bytes.replace(/%([0-9a-fA-F]{2})/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 16)))

@@ -1,11 +1,11 @@
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { InvalidSchedulerError } from '../../errors.ts'
 import type { ClusterScheduler, SchedulerType } from '../cluster-scheduler.ts'
 import { hottestRegions } from '../flow/hottest-regions.ts'
 import { replicaMove, replicaTargets } from '../replica-move.ts'
 
 const name = 'shuffle-hot-region-scheduler'
-const turnMs = 1000
+const intervalMs = 1000
 
 /** Continuously moves the leaders of hot regions to random stores. For testing. */
 export const shuffleHotRegionScheduler: SchedulerType = {
@@ -22,16 +22,25 @@ export const shuffleHotRegionScheduler: SchedulerType = {
       maxRunning: limit,
       plan(view, { random }) {
         const hot = hottestRegions(view)
-        const start = hot.length === 0 ? 0 : below(random, hot.length)
+        const start = hot.length === 0 ? 0 : randomBelow(random, hot.length)
         for (const state of [...hot.slice(start), ...hot.slice(0, start)]) {
           const source = view.store(state.leader?.storeId ?? 0)
           const targets = source === undefined ? [] : replicaTargets(view, state, source)
           if (source === undefined || targets.length === 0) continue
-          const target = targets[below(random, targets.length)]!
-          const why = { reason: 'random-move-hot-leader', kind: 'hot-region' } as const
-          return { plans: [replicaMove(view, state, source, target, why)], nextMs: turnMs, isPaced: true }
+          const target = targets[randomBelow(random, targets.length)]!
+          const descriptor = { reason: 'random-move-hot-leader', kind: 'hot-region' } as const
+          return {
+            plans: [replicaMove(view, state, source, target, descriptor)],
+            nextRunMs: intervalMs,
+            hasFixedInterval: true,
+          }
         }
-        return { plans: [], wantedCount: 0, held: 'no hot region can move to another store now', nextMs: turnMs }
+        return {
+          plans: [],
+          pendingMoves: 0,
+          explanation: 'no hot region can move to another store now',
+          nextRunMs: intervalMs,
+        }
       },
     }
   },

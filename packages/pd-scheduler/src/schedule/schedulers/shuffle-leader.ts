@@ -1,17 +1,17 @@
-import { below } from '@stratakv/core'
+import { randomBelow } from '@stratakv/core'
 import { InvalidSchedulerError } from '../../errors.ts'
 import type { ClusterScheduler, SchedulerType } from '../cluster-scheduler.ts'
 import { allKeysJson, keyRangesOf } from '../key-range-json.ts'
 import { isWithin } from '../key-ranges.ts'
-import { followersThatCaughtUp, transferPlan } from '../leader-eviction.ts'
-import { mayTakeLead } from '../placement/permitted-moves.ts'
+import { caughtUpFollowers, transferPlan } from '../leader-eviction.ts'
+import { canBecomeLeader } from '../placement/permitted-moves.ts'
 import { isSchedulingDenied } from '../placement/region-label.ts'
-import { drawRegions } from '../region-draw.ts'
-import { mayLead } from '../store-choice.ts'
+import { sampleRegions } from '../region-sampling.ts'
+import { canBeLeaderTarget } from '../store-filters.ts'
 
 const name = 'shuffle-leader-scheduler'
 const shuffleMs = 10
-const idleMs = 500
+const idleIntervalMs = 500
 
 /** Continuously transfers leaders to random stores. For tests that need frequent leader changes. */
 export const shuffleLeaderScheduler: SchedulerType = {
@@ -26,17 +26,27 @@ export const shuffleLeaderScheduler: SchedulerType = {
       kind: 'leader',
       settings,
       plan(view, { random }) {
-        const targets = view.stores.filter(mayLead)
-        const target = targets.length === 0 ? undefined : targets[below(random, targets.length)]
-        if (target === undefined) return { plans: [], held: 'no store can accept leaders', nextMs: idleMs }
-        for (const state of drawRegions(view.regions.followersOn(target.id), view, random)) {
-          if (!isWithin(state.region, ranges) || view.hasOperator(state.region.id) || !view.isHeard(state)) continue
+        const targets = view.stores.filter(canBeLeaderTarget)
+        const target = targets.length === 0 ? undefined : targets[randomBelow(random, targets.length)]
+        if (target === undefined)
+          return { plans: [], explanation: 'no store can accept leaders', nextRunMs: idleIntervalMs }
+        for (const state of sampleRegions(view.regions.followersOn(target.id), view, random)) {
+          if (!isWithin(state.region, ranges) || view.hasOperator(state.region.id) || !view.hasLeaderStream(state))
+            continue
           if (view.store(state.leader!.storeId)?.isLeaderTransferPaused) continue
-          if (isSchedulingDenied(state.region, view.labels) || !mayTakeLead(state, target.id, view)) continue
-          if (!followersThatCaughtUp(state).includes(target.id)) continue
-          return { plans: [transferPlan(state, target.id, 'shuffle-leader')], nextMs: shuffleMs, isPaced: true }
+          if (isSchedulingDenied(state.region, view.labels) || !canBecomeLeader(state, target.id, view)) continue
+          if (!caughtUpFollowers(state).includes(target.id)) continue
+          return {
+            plans: [transferPlan(state, target.id, 'shuffle-leader')],
+            nextRunMs: shuffleMs,
+            hasFixedInterval: true,
+          }
         }
-        return { plans: [], held: `store ${target.id} has no follower that can become the leader`, nextMs: idleMs }
+        return {
+          plans: [],
+          explanation: `store ${target.id} has no follower that can become the leader`,
+          nextRunMs: idleIntervalMs,
+        }
       },
     }
   },

@@ -1,15 +1,15 @@
-import { below, type StoreId } from '@stratakv/core'
+import { randomBelow, type StoreId } from '@stratakv/core'
 import { InvalidSchedulerError } from '../../errors.ts'
 import type { RegionState } from '../../region-state.ts'
 import type { ClusterScheduler, SchedulerType } from '../cluster-scheduler.ts'
 import { allKeysJson, keyRangesOf } from '../key-range-json.ts'
 import { isWithin } from '../key-ranges.ts'
-import { drawRegions } from '../region-draw.ts'
+import { sampleRegions } from '../region-sampling.ts'
 import { replicaMove, replicaTargets } from '../replica-move.ts'
 
 const name = 'shuffle-region-scheduler'
 const shuffleMs = 10
-const idleMs = 500
+const idleIntervalMs = 500
 const roles = ['leader', 'follower', 'learner']
 
 /**
@@ -37,19 +37,23 @@ export const shuffleRegionScheduler: SchedulerType = {
       settings,
       plan(view, { random }) {
         const stores = view.stores.filter(({ state }) => state === 'Up')
-        const source = stores.length === 0 ? undefined : stores[below(random, stores.length)]
-        if (source === undefined) return { plans: [], held: 'no store is up', nextMs: idleMs }
+        const source = stores.length === 0 ? undefined : stores[randomBelow(random, stores.length)]
+        if (source === undefined) return { plans: [], explanation: 'no store is up', nextRunMs: idleIntervalMs }
         for (const list of [view.regions.followersOn(source.id), view.regions.leadersOn(source.id)]) {
-          for (const state of drawRegions(list, view, random)) {
+          for (const state of sampleRegions(list, view, random)) {
             if (!isWithin(state.region, ranges) || !isAllowed(state, source.id)) continue
             const targets = replicaTargets(view, state, source)
             if (targets.length === 0) continue
-            const target = targets[below(random, targets.length)]!
+            const target = targets[randomBelow(random, targets.length)]!
             const plan = replicaMove(view, state, source, target, { reason: 'shuffle-region', kind: 'region' })
-            return { plans: [plan], nextMs: shuffleMs, isPaced: true }
+            return { plans: [plan], nextRunMs: shuffleMs, hasFixedInterval: true }
           }
         }
-        return { plans: [], held: `store ${source.id} has no replica that could move`, nextMs: idleMs }
+        return {
+          plans: [],
+          explanation: `store ${source.id} has no replica that could move`,
+          nextRunMs: idleIntervalMs,
+        }
       },
     }
   },

@@ -7,7 +7,7 @@ import { startProfiler } from '@stratakv/profiler'
 import { decodeProfile } from '@stratakv/profiler/stacks'
 
 const workerCount = 200
-const togetherCount = 8
+const concurrency = 8
 
 const profiler = await startProfiler(
   { fileSystem: createMemoryDisk({ random: seededRandom(1) }), clock: systemClock() },
@@ -16,7 +16,7 @@ const profiler = await startProfiler(
 let startedCount = 0
 const codes: number[] = []
 await Promise.all(
-  Array.from({ length: togetherCount }, async () => {
+  Array.from({ length: concurrency }, async () => {
     while (startedCount < workerCount) {
       const number = startedCount++
       const profiling = profiler.thread(`burner-${number}`)

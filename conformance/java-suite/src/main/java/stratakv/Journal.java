@@ -37,7 +37,7 @@ final class Journal {
   private final Target target;
   private final Writer journal;
   private final AtomicLong acknowledged = new AtomicLong();
-  private final AtomicLong refused = new AtomicLong();
+  private final AtomicLong rejected = new AtomicLong();
   private final CountDownLatch ended = new CountDownLatch(CALLERS);
   private volatile boolean stopped;
 
@@ -77,7 +77,7 @@ final class Journal {
       System.err.println(e);
       Runtime.getRuntime().halt(1);
     }
-    System.out.printf("note writer: %d writes acknowledged, %d failed%n", acknowledged.get(), refused.get());
+    System.out.printf("note writer: %d writes acknowledged, %d failed%n", acknowledged.get(), rejected.get());
     System.out.flush();
     // Otherwise the JVM would exit with the signal's number.
     Runtime.getRuntime().halt(0);
@@ -96,7 +96,7 @@ final class Journal {
         try {
           target.put(key, contentOf(key, number));
         } catch (Exception e) {
-          refused.incrementAndGet();
+          rejected.incrementAndGet();
           latest += overwrites ? 1 : 0;
           continue;
         }

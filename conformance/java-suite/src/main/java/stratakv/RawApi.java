@@ -70,7 +70,7 @@ final class RawApi {
       if (isV2) {
         checks.run("ttl", plain::ttl);
       } else {
-        checks.run("ttl-is-refused", plain::ttlIsRefused);
+        checks.run("ttl-is-rejected", plain::ttlIsRejected);
       }
       checks.run("many-callers", plain::manyCallers);
       RawApi swapping = new RawApi(atomicSession.createRawClient());
@@ -182,10 +182,10 @@ final class RawApi {
 
   private void batchPutGet() {
     List<Pair> pairs = fill("batch", MANY_KEYS);
-    List<ByteString> asked = new ArrayList<>(keys(pairs));
-    asked.add(0, key("batch", MANY_KEYS + 1));
+    List<ByteString> requested = new ArrayList<>(keys(pairs));
+    requested.add(0, key("batch", MANY_KEYS + 1));
     // The client cuts a batch into pieces and does not promise their order. A missing key is left out.
-    List<Pair> got = new ArrayList<>(Pair.of(client.batchGet(asked)));
+    List<Pair> got = new ArrayList<>(Pair.of(client.batchGet(requested)));
     got.sort((a, b) -> ByteString.unsignedLexicographicalComparator().compare(a.key(), b.key()));
     equal("batch get", pairs, got);
   }
@@ -247,7 +247,7 @@ final class RawApi {
     List<Pair> want = new ArrayList<>(pairs.subList(0, 5));
     want.addAll(pairs.subList(15, 20));
     equal("left", want, Pair.of(client.scan(key("range", 0), key("range", 20))));
-    // A range may be written again at once.
+    // A range may be written again immediately.
     client.put(key("range", 7), value(7));
     readsAs(key("range", 7), value(7));
     client.deletePrefix(ByteString.copyFromUtf8("raw/range/"));
@@ -259,7 +259,7 @@ final class RawApi {
     client.put(name, value(1), LONG_TTL_SECONDS);
     long left = client.getKeyTTL(name).orElseThrow();
     holds("a TTL is not what was put: " + left, left <= LONG_TTL_SECONDS && left > LONG_TTL_SECONDS / 2);
-    // Without a TTL the value stays for ever.
+    // Without a TTL the value stays forever.
     client.put(name, value(2));
     equal("no TTL", Optional.of(0L), client.getKeyTTL(name));
     client.put(name, value(3), 1);
@@ -269,7 +269,7 @@ final class RawApi {
     equal("the TTL of what has expired", Optional.empty(), client.getKeyTTL(name));
   }
 
-  private void ttlIsRefused() throws Exception {
+  private void ttlIsRejected() throws Exception {
     throwsA(TiKVException.class, "a value that should expire", () -> client.put(key("ttl", 1), value(1), 100));
     isAbsent(key("ttl", 1));
   }
@@ -335,7 +335,7 @@ final class RawApi {
     void run(int caller) throws Exception;
   }
 
-  /** Runs a body in many threads at once and throws what any of them threw. */
+  /** Runs a body in many threads concurrently and throws what any of them threw. */
   private static void inThreads(int count, Caller body) throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(count);
     try {

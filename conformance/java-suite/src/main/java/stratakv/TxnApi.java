@@ -196,9 +196,9 @@ final class TxnApi {
   private void batchGet() throws Exception {
     List<Pair> pairs = pairs("batch", 2_000, 0);
     commit(pairs);
-    List<ByteString> asked = new ArrayList<>(pairs.stream().map(Pair::key).toList());
-    asked.add(key("batch", 9_999));
-    List<Pair> got = new ArrayList<>(Pair.of(client.batchGet(backOffer(), asked, now())));
+    List<ByteString> requested = new ArrayList<>(pairs.stream().map(Pair::key).toList());
+    requested.add(key("batch", 9_999));
+    List<Pair> got = new ArrayList<>(Pair.of(client.batchGet(backOffer(), requested, now())));
     got.removeIf(pair -> pair.value().isEmpty());
     got.sort((a, b) -> ByteString.unsignedLexicographicalComparator().compare(a.key(), b.key()));
     equal("batch get", pairs, got);

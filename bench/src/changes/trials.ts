@@ -1,0 +1,122 @@
+import { fileURLToPath } from 'node:url'
+import { runCommand } from '../kv/process.ts'
+import type { ServerUnderTest } from '../kv/servers.ts'
+import { openWatchedStore, type Position, type WatchedStore, type WriteKind } from './watched-store.ts'
+import type { Written } from './writer.ts'
+
+export const valueBytes = 256
+/** Rows per write in the throughput cases. */
+export const rowsPerWrite = 32
+export const callerCount = 32
+
+export interface Trial {
+  readonly seed: number
+  readonly durationMs: number
+  readonly directory: string
+}
+
+/** Subscribes while the store is written to at full speed, then reads the same changes again as a catch-up. */
+export async function rowsPerSecond(server: ServerUnderTest, trial: Trial): Promise<{ live: number; catchUp: number }> {
+  const store = await openWatchedStore(server.target, server.address)
+  try {
+    const from = await store.position()
+    const startedAt = nowMs()
+    const consumer = countRows(store, from)
+    await consumer.live
+    const { acknowledgedAtMs } = await write(server, trial, { rowsPerWrite, rate: 0 })
+    const rowCount = acknowledgedAtMs.length * rowsPerWrite
+    const live = rowCount / (((await consumer.reached(rowCount)) - firstWriteAt(acknowledgedAtMs, startedAt)) / 1000)
+    await consumer.stop()
+    const againAt = nowMs()
+    const again = countRows(store, from)
+    const catchUp = rowCount / (((await again.reached(rowCount)) - againAt) / 1000)
+    await again.stop()
+    return { live, catchUp }
+  } finally {
+    await store.close()
+  }
+}
+
+/** Excludes the start-up time of the writer process. */
+function firstWriteAt(acknowledgedAtMs: readonly number[], startedAt: number): number {
+  return Math.max(startedAt, Math.min(...acknowledgedAtMs.slice(0, callerCount)))
+}
+
+/** Milliseconds from the acknowledgement of each write to the consumer. 0: the consumer was faster. */
+export async function lagsAtHalfLoad(server: ServerUnderTest, trial: Trial): Promise<number[]> {
+  const full = await write(server, { ...trial, durationMs: trial.durationMs / 2 }, { rowsPerWrite: 1, rate: 0 })
+  const store = await openWatchedStore(server.target, server.address)
+  try {
+    const seenAt: number[] = []
+    const consumer = countRows(store, await store.position(), (key) => {
+      seenAt[Number(text.decode(key).split('/')[0])] = nowMs()
+    })
+    await consumer.live
+    const { acknowledgedAtMs } = await write(server, trial, { rowsPerWrite: 1, rate: full.writesPerSecond / 2 })
+    await consumer.reached(acknowledgedAtMs.length)
+    await consumer.stop()
+    return acknowledgedAtMs.map((at, index) => Math.max(0, seenAt[index]! - at))
+  } finally {
+    await store.close()
+  }
+}
+
+const text = new TextDecoder()
+
+/** Counts the rows that a consumer gets. */
+export function countRows(store: WatchedStore, from: Position, onKey: (key: Uint8Array) => void = () => {}) {
+  let seenCount = 0
+  let wantedCount = Number.POSITIVE_INFINITY
+  let lastAt = 0
+  let finish = () => {}
+  const subscription = store.subscribe(from, (keys) => {
+    if (keys.length === 0) return
+    for (const key of keys) onKey(key)
+    seenCount += keys.length
+    lastAt = nowMs()
+    if (seenCount >= wantedCount) finish()
+  })
+  return {
+    /** Resolves to the time at which `rowCount` rows had arrived. */
+    async reached(rowCount: number): Promise<number> {
+      wantedCount = rowCount
+      if (seenCount < rowCount) {
+        await new Promise<void>((resolve) => {
+          finish = resolve
+        })
+      }
+      if (seenCount > rowCount) throw new Error(`${rowCount} rows were written, but ${seenCount} arrived`)
+      return lastAt
+    },
+    live: subscription.live,
+    stop: () => subscription.stop(),
+  }
+}
+
+export async function write(
+  { target, address }: ServerUnderTest,
+  { seed, durationMs, directory }: Trial,
+  load: { readonly rowsPerWrite: number; readonly rate: number; readonly kind?: WriteKind },
+): Promise<Written> {
+  const output = await runCommand(
+    process.execPath,
+    [
+      fileURLToPath(new URL('./writer.js', import.meta.url)),
+      ...['--target', target, '--address', address, '--callers', `${callerCount}`, '--value-size', `${valueBytes}`],
+      ...['--rows-per-write', `${load.rowsPerWrite}`, '--rate', `${load.rate}`, '--kind', load.kind ?? 'raw'],
+      ...['--duration', `${durationMs}`, '--seed', `${seed}`],
+    ],
+    directory,
+  )
+  return JSON.parse(output) as Written
+}
+
+export function quantile(values: readonly number[], fraction: number): number {
+  const sorted = values.toSorted((left, right) => left - right)
+  return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * fraction))]!
+}
+
+/** The machine's monotonic clock, which the writer reads too. */
+function nowMs(): number {
+  return Number(process.hrtime.bigint()) / 1e6
+}

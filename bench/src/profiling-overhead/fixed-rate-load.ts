@@ -1,0 +1,54 @@
+import type { connect } from '@stratakv/client/grpc'
+import { type Clock, sleep } from '@stratakv/core'
+import { quantile } from './paired-changes.ts'
+
+type Client = Awaited<ReturnType<typeof connect>>
+
+export interface FixedRateRun {
+  readonly operationCount: number
+  readonly perSecond: number
+}
+
+const keyCount = 10_000
+const valueBytes = 256
+/** Interval at which due operations are started. */
+const stepMs = 2
+
+/**
+ * Issues reads, writes and transactions at a fixed rate. Latency counts from an operation's scheduled start, so a
+ * server pause affects all operations scheduled during it.
+ *
+ * @returns p50 and p99 in ms
+ */
+export async function driveAtFixedRate(
+  { raw, txn }: Pick<Client, 'raw' | 'txn'>,
+  clock: Clock,
+  { operationCount, perSecond }: FixedRateRun,
+): Promise<{ readonly p50Ms: number; readonly p99Ms: number }> {
+  const value = new Uint8Array(valueBytes).fill(7)
+  const latencies: number[] = []
+  const running = new Set<Promise<void>>()
+  const begunAt = clock.now()
+  const operate = (index: number): Promise<unknown> => {
+    const key = `${(index * 7919) % keyCount}`
+    if (index % 10 === 0) {
+      return txn(async (writes) => {
+        await writes.get(`t${key}`)
+        writes.put(`t${key}`, value)
+      })
+    }
+    return index % 2 === 0 ? raw.get(`r${key}`) : raw.put(`r${key}`, value)
+  }
+  for (let next = 0; next < operationCount; ) {
+    const dueCount = Math.min(operationCount, Math.ceil(((clock.now() - begunAt) / 1000) * perSecond))
+    for (; next < dueCount; next++) {
+      const dueAt = begunAt + (next / perSecond) * 1000
+      const done = operate(next).then(() => void latencies.push(clock.now() - dueAt))
+      running.add(done)
+      void done.finally(() => running.delete(done)).catch(() => {})
+    }
+    await sleep(clock, stepMs)
+  }
+  await Promise.all(running)
+  return { p50Ms: quantile(latencies, 0.5), p99Ms: quantile(latencies, 0.99) }
+}

@@ -1,0 +1,34 @@
+import type { Load } from './load.ts'
+import type { SideName, SideOptions } from './side.ts'
+
+/** The task of one benchmark child process. */
+export type Trial =
+  | { readonly type: 'load'; readonly side: SideName; readonly options: SideOptions; readonly load: Load }
+  /** Writes a log of the given size. */
+  | { readonly type: 'fill'; readonly side: SideName; readonly options: SideOptions; readonly fill: Fill }
+  | { readonly type: 'recover'; readonly side: SideName; readonly options: SideOptions }
+  /** Fills a log and reports the memory that it uses. */
+  | { readonly type: 'memory'; readonly side: SideName; readonly options: SideOptions; readonly fill: Fill }
+
+export interface Fill {
+  readonly regions: number
+  readonly entryBytes: number
+  readonly entries: number
+  readonly seed: number
+}
+
+/** The result of a recovery. The crate's benchmark program prints the same field names. */
+export interface RecoverResult {
+  readonly openMs: number
+  readonly regions: number
+  readonly entries: number
+}
+
+/** What live entries cost in memory: their payloads are on the disk. */
+export interface MemoryResult {
+  readonly entries: number
+  /** Growth of the heap, and of memory outside of it that objects hold. */
+  readonly bytes: number
+  /** Growth of the resident set size. */
+  readonly residentBytes: number
+}

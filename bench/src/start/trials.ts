@@ -1,0 +1,69 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { systemClock } from '@stratakv/core'
+import { runCommand, startServer } from '../kv/process.ts'
+import { startEtcd } from '../kv/servers.ts'
+import { putAndGetEtcd, putAndGetTikv } from './first-request.ts'
+import { runNodeTrial } from './node-trial.ts'
+import type { Trial } from './trial.ts'
+
+const clock = systemClock()
+/** The built command of this commit. */
+export const commandPath = fileURLToPath(new URL('../../../packages/stratakv/dist/main.js', import.meta.url))
+const firstTrialPath = fileURLToPath(new URL('./first-node-trial.js', import.meta.url))
+
+/** Runs a node in this process, which has already run others. */
+export async function warmNodeTrial(): Promise<Trial> {
+  return runNodeTrial(clock)
+}
+
+/** The first trial of a fresh process. */
+export interface NodeTrial extends Trial {
+  /** Time to load the packages, before the trial. */
+  readonly loadedMs: number
+}
+
+/** Runs the first node of a process that has only loaded the packages, as the first test of a file does. */
+export async function firstNodeTrial(): Promise<NodeTrial> {
+  return JSON.parse(await runCommand(process.execPath, [firstTrialPath], '.')) as NodeTrial
+}
+
+export interface ProcessTrial extends Trial {
+  /** From the start until the process reports that it is ready. */
+  readonly readyMs: number
+}
+
+/**
+ * Runs `stratakv playground --memory` as a separate process, including its start-up. @param command path of the built
+ * command
+ */
+export async function playgroundTrial(command: string): Promise<ProcessTrial> {
+  const startedAt = clock.now()
+  const server = await startServer({
+    command: process.execPath,
+    args: [command, 'playground', '--memory', '--base-port', '0'],
+    cwd: '.',
+    readyText: 'Ctrl-C',
+  })
+  const readyMs = clock.now() - startedAt
+  const address = /placement driver\s+(\S+)/.exec(server.output)?.[1]
+  if (address === undefined) throw new Error(`no address in:\n${server.output}`)
+  await putAndGetTikv(address)
+  const respondedAt = clock.now()
+  await server.stop()
+  return { readyMs, respondedMs: respondedAt - startedAt, stoppedMs: clock.now() - respondedAt }
+}
+
+/** Runs a single-member etcd under `directory`. It starts empty, like the node. */
+export async function etcdTrial(directory: string): Promise<Trial> {
+  const data = mkdtempSync(join(directory, 'etcd-'))
+  const startedAt = clock.now()
+  const server = await startEtcd(data)
+  await putAndGetEtcd(server.address)
+  const respondedAt = clock.now()
+  await server.stop()
+  const stoppedAt = clock.now()
+  rmSync(data, { recursive: true })
+  return { respondedMs: respondedAt - startedAt, stoppedMs: stoppedAt - respondedAt }
+}

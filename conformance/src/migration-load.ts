@@ -1,0 +1,115 @@
+import { ChildProgram, ProgramFailedError } from './child-program.ts'
+import type { ClientProgram } from './client-programs.ts'
+
+/** Clients that a load uses: of API V1, of API V2, or both for the same keys. */
+export type LoadClients = 'v1' | 'v2' | 'both'
+
+/** The results of one phase of the workload. */
+export interface LoadPhase {
+  readonly phase: string
+  readonly seconds: number
+  readonly requests: number
+  readonly p50Ms: number
+  readonly p99Ms: number
+  readonly maxMs: number
+  /** Requests that failed after the client's retries were exhausted. */
+  readonly failed: number
+  readonly firstFailure: string
+  /** Reads that did not return what was written. */
+  readonly wrong: number
+  readonly firstWrong: string
+}
+
+/**
+ * Each caller sends one request at a time. With too few, a slow phase cannot reach its rate, and latencies grow for as long as it lasts. 64 reach
+ * 500 requests a second if a request takes no longer than 128 ms.
+ */
+const callerCount = 64
+
+type Line = LoadPhase | { readonly loaded: number } | { readonly checked: number }
+
+export interface MigrationLoadOptions {
+  readonly pdAddress: string
+  readonly recordCount: number
+  readonly opsPerSecond: number
+}
+
+/** The program `migration-load` of client-go: it reads and writes raw keys at a steady rate, and knows what every key must have. */
+export class MigrationLoad {
+  readonly phases: LoadPhase[] = []
+  readonly #program: ChildProgram
+  readonly #lines: string[] = []
+  #hasBegun = false
+  /** Reports that arrived before they were awaited. */
+  readonly #reports: Line[] = []
+  #waiting: ((line: Line) => void) | undefined
+
+  private constructor({ command, args }: ClientProgram, options: MigrationLoadOptions) {
+    const flags = [
+      ...['--pd', options.pdAddress, '--records', `${options.recordCount}`],
+      ...['--ops-per-second', `${options.opsPerSecond}`, '--callers', `${callerCount}`],
+    ]
+    this.#program = new ChildProgram(command, [...args, 'migration-load', ...flags], {
+      hasStdin: true,
+      onLine: (line) => this.#take(line),
+    })
+  }
+
+  /** Resolves when all records are written, through clients of API V1. */
+  static async start(program: ClientProgram, options: MigrationLoadOptions): Promise<MigrationLoad> {
+    const load = new MigrationLoad(program, options)
+    await load.#nextReport('no records were loaded')
+    return load
+  }
+
+  /** Ends a phase and begins the next one. The first call begins the load. */
+  async next(name: string, clients: LoadClients): Promise<void> {
+    const isFirst = !this.#hasBegun
+    this.#hasBegun = true
+    // The program splits its lines at spaces.
+    this.#program.writeLine(`phase ${name.replaceAll(' ', '-')} ${clients}`)
+    if (!isFirst) await this.#phase()
+  }
+
+  /** Ends the load, and compares all keys. Resolves to their number. @throws ProgramFailedError when a key is not as it must be */
+  async end(clients: LoadClients): Promise<number> {
+    this.#program.writeLine(`end ${clients}`)
+    await this.#phase()
+    const line = await this.#nextReport('the keys were not compared')
+    await this.#program.ended
+    return 'checked' in line ? line.checked : 0
+  }
+
+  async kill(): Promise<void> {
+    this.#program.signal('SIGKILL')
+    await this.#program.ended
+  }
+
+  async #phase(): Promise<void> {
+    const line = await this.#nextReport('no report')
+    if ('phase' in line) this.phases.push(line)
+  }
+
+  #take(text: string): void {
+    this.#lines.push(text)
+    if (!text.startsWith('{')) return
+    const line = JSON.parse(text) as Line
+    if (this.#waiting === undefined) this.#reports.push(line)
+    else this.#waiting(line)
+    this.#waiting = undefined
+  }
+
+  /** The next line of JSON. One is awaited at a time. */
+  async #nextReport(failure: string): Promise<Line> {
+    const ended = this.#program.ended.then(() => {
+      throw new ProgramFailedError('migration-load', `${failure}: ${this.#lines.slice(-5).join(' | ')}`)
+    })
+    ended.catch(() => {})
+    const reported = this.#reports.shift()
+    if (reported !== undefined) return reported
+    const line = new Promise<Line>((resolve) => {
+      this.#waiting = resolve
+    })
+    return Promise.race([line, ended])
+  }
+}

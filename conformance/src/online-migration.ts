@@ -1,0 +1,138 @@
+import { sleep, systemClock } from '@stratakv/core'
+import { runProgram } from './child-program.ts'
+import type { Suite, SuiteContext } from './client-suites.ts'
+import { quickElections } from './cluster-load.ts'
+import { type LoadPhase, MigrationLoad } from './migration-load.ts'
+import { commandPath } from './ready-program.ts'
+import { type ClusterProcess, StrataCluster } from './strata-cluster.ts'
+
+const maxCommandMs = 15 * 60_000
+/** A commit that was aborted because a store was down is retried. */
+const maxCommitAttempts = 10
+/** Clients of API V1 must be idle for this long before a commit. */
+const idleMs = 11_000
+const downMs = 2000
+/** A phase without kills may be this much slower than before the migration. */
+const maxP99Ratio = 2
+
+interface Size {
+  readonly recordCount: number
+  readonly opsPerSecond: number
+  /** Length of the phases that are compared with each other. */
+  readonly steadyMs: number
+}
+
+const short: Size = { recordCount: 10_000, opsPerSecond: 200, steadyMs: 1500 }
+const long: Size = { recordCount: 1_000_000, opsPerSecond: 500, steadyMs: 30_000 }
+
+/** Runs `stratakv migrate api-v2 ...` to completion. */
+async function migrate(
+  pdAddress: string,
+  ...words: string[]
+): Promise<{ readonly code: number; readonly text: string }> {
+  const args = [commandPath(), 'migrate', 'api-v2', ...words, '--pd', pdAddress]
+  const { code, lines } = await runProgram(process.execPath, args, maxCommandMs)
+  return { code: code ?? 1, text: lines.join(' | ') }
+}
+
+async function killOnce(cluster: StrataCluster, store: ClusterProcess): Promise<void> {
+  await store.end('SIGKILL')
+  await sleep(systemClock(), downMs)
+  await cluster.restart(store)
+}
+
+/**
+ * Three stores migrate from API V1 to API V2 while client-go reads and writes, then commit or roll back. A store is
+ * killed in each phase. Every read must be correct, and every key must end up with its last written value.
+ */
+function onlineMigrationSuite(end: 'commit' | 'rollback'): Suite {
+  const name = `online-migration-${end}`
+  return {
+    name,
+    languages: ['go'],
+    ...(end === 'rollback' && { slow: 'online-migration-commit has the same phases but the last' }),
+    async run({ programs, tally, long: isLong, checksLatency, recordCount }: SuiteContext) {
+      const clock = systemClock()
+      const usual = isLong ? long : short
+      const size: Size = { ...usual, recordCount: recordCount ?? usual.recordCount }
+      let cluster: StrataCluster | undefined
+      let load: MigrationLoad | undefined
+      try {
+        cluster = await StrataCluster.start({ storeCount: 3, config: quickElections }, clock)
+        const { pdAddress, stores } = cluster
+        load = await MigrationLoad.start(programs.get('clientsHead'), { pdAddress, ...size })
+        await load.next('before', 'v1')
+        await sleep(clock, size.steadyMs)
+
+        await load.next('copying', 'v1')
+        const begunAt = clock.now()
+        const begun = migrate(pdAddress)
+        await sleep(clock, size.steadyMs)
+        await load.next('copying, a store is killed', 'v1')
+        await killOnce(cluster, stores[0]!)
+        const copied = await begun
+        if (copied.code !== 0) throw new Error(`migrate api-v2 exited with ${copied.code}: ${copied.text}`)
+        const copySeconds = Math.round((clock.now() - begunAt) / 1000)
+        tally.pass(`${name}/copied`, `${size.recordCount} keys in ${copySeconds} s`)
+
+        await load.next('both kinds of clients', 'both')
+        await sleep(clock, size.steadyMs)
+        await load.next('both, a store is killed', 'both')
+        await killOnce(cluster, stores[1]!)
+        const rejected = await migrate(pdAddress, 'commit')
+        if (rejected.code !== 0 && rejected.text.includes('127.0.0.1:')) tally.pass(`${name}/v1-clients-are-named`)
+        else tally.fail(`${name}/v1-clients-are-named`, rejected.text)
+
+        const last = end === 'commit' ? 'v2' : 'v1'
+        await load.next(`${end}, a store is killed`, last)
+        if (end === 'commit') await sleep(clock, idleMs)
+        const ended = end === 'commit' ? commit(pdAddress) : migrate(pdAddress, 'rollback')
+        await killOnce(cluster, stores[2]!)
+        const { code, text } = await ended
+        if (code !== 0) throw new Error(`migrate api-v2 ${end} exited with ${code}: ${text}`)
+
+        await load.next('after', last)
+        await sleep(clock, size.steadyMs)
+        const keyCount = await load.end(last)
+        tally.pass(`${name}/every-key`, `${keyCount} keys have what was written last`)
+        checkPhases(load.phases, { name, tally, checksLatency })
+        await cluster.stop()
+        tally.pass(`${name}/clean-shutdown`)
+      } catch (error) {
+        tally.fail(name, error instanceof Error ? error.message : String(error))
+      } finally {
+        await load?.kill().catch(() => {})
+        await cluster?.remove()
+      }
+    },
+  }
+}
+
+async function commit(pdAddress: string): ReturnType<typeof migrate> {
+  let outcome = await migrate(pdAddress, 'commit')
+  for (let attempts = 1; attempts < maxCommitAttempts && outcome.code !== 0; attempts++)
+    outcome = await migrate(pdAddress, 'commit')
+  return outcome
+}
+
+function checkPhases(
+  phases: readonly LoadPhase[],
+  { name, tally, checksLatency }: { readonly name: string } & Pick<SuiteContext, 'tally' | 'checksLatency'>,
+): void {
+  const p99MsBefore = phases[0]!.p99Ms
+  for (const { phase, requests, failed, firstFailure, wrong, firstWrong, p50Ms, p99Ms, maxMs } of phases) {
+    const check = `${name}/${phase.replaceAll(',', '').replaceAll(' ', '-')}`
+    const text = `${requests} requests, p50 ${p50Ms} ms, p99 ${p99Ms} ms, longest ${maxMs} ms`
+    const isSlow = !phase.includes('killed') && p99Ms > maxP99Ratio * p99MsBefore
+    if (wrong > 0) tally.fail(check, `${wrong} reads are wrong, the first: ${firstWrong}`)
+    else if (failed > 0) tally.fail(check, `${failed} requests failed, the first: ${firstFailure}`)
+    else if (isSlow && checksLatency)
+      tally.fail(check, `${text}: more than ${maxP99Ratio}x of ${p99MsBefore} ms before`)
+    else tally.pass(check, text)
+  }
+}
+
+export const onlineMigrationSuites: readonly Suite[] = [
+  onlineMigrationSuite('commit'),
+  onlineMigrationSuite('rollback'),
+]

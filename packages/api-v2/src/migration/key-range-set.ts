@@ -1,0 +1,95 @@
+import { checkArgument, checkBytes, compareBytes, is, type KeyRange, keyRangeCheck } from '@stratakv/core'
+
+/** A set of keys, represented as ranges. An empty end is unbounded. */
+export class KeyRangeSet {
+  /** Sorted, and neither overlapping nor adjacent. */
+  #ranges: readonly KeyRange[] = []
+
+  constructor(ranges: Iterable<KeyRange> = []) {
+    checkArgument('ranges', ranges, is.iterable)
+    for (const range of ranges) this.add(range)
+  }
+
+  get ranges(): readonly KeyRange[] {
+    return this.#ranges
+  }
+
+  add(added: KeyRange): void {
+    checkArgument('added', added, keyRangeCheck)
+    if (isEmpty(added)) return
+    let { start, end } = added
+    const disjoint = this.#ranges.filter((range) => {
+      if (endsBefore(range, start) || endsBefore({ start, end }, range.start)) return true
+      if (compareBytes(range.start, start) < 0) start = range.start
+      if (compareEnds(range.end, end) > 0) end = range.end
+      return false
+    })
+    const at = disjoint.findIndex((range) => compareBytes(range.start, start) > 0)
+    this.#ranges = at < 0 ? [...disjoint, { start, end }] : disjoint.toSpliced(at, 0, { start, end })
+  }
+
+  remove(removed: KeyRange): void {
+    checkArgument('removed', removed, keyRangeCheck)
+    if (isEmpty(removed)) return
+    this.#ranges = this.#ranges.flatMap((range) => subtract(range, removed))
+  }
+
+  has(key: Uint8Array): boolean {
+    checkBytes('key', key)
+    // The last range that begins at or before the key is the only one that can have it.
+    let low = 0
+    let high = this.#ranges.length
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (compareBytes(this.#ranges[middle]!.start, key) <= 0) low = middle + 1
+      else high = middle
+    }
+    const range = this.#ranges[low - 1]
+    return range !== undefined && (range.end.length === 0 || compareBytes(key, range.end) < 0)
+  }
+
+  /** The parts of `range` that are not in the set, in order. */
+  gaps(range: KeyRange): readonly KeyRange[] {
+    checkArgument('range', range, keyRangeCheck)
+    let gaps: readonly KeyRange[] = isEmpty(range) ? [] : [range]
+    for (const each of this.#ranges) gaps = gaps.flatMap((gap) => subtract(gap, each))
+    return gaps
+  }
+}
+
+/** Returns the intersection of two ranges, which may be empty (see {@link isEmpty}). */
+export function intersection(one: KeyRange, other: KeyRange): KeyRange {
+  checkArgument('one', one, keyRangeCheck)
+  checkArgument('other', other, keyRangeCheck)
+  const start = compareBytes(one.start, other.start) > 0 ? one.start : other.start
+  const end = compareEnds(one.end, other.end) < 0 ? one.end : other.end
+  return { start, end }
+}
+
+/** True when no key is in the range. */
+export function isEmpty(range: KeyRange): boolean {
+  checkArgument('range', range, keyRangeCheck)
+  const { start, end } = range
+  return end.length > 0 && compareBytes(start, end) >= 0
+}
+
+/** The parts of `range` that are outside `removed`: none, one or two. */
+export function subtract(range: KeyRange, removed: KeyRange): readonly KeyRange[] {
+  checkArgument('range', range, keyRangeCheck)
+  checkArgument('removed', removed, keyRangeCheck)
+  if (isEmpty(intersection(range, removed))) return [range]
+  const before = { start: range.start, end: removed.start }
+  const parts = removed.start.length === 0 || isEmpty(before) ? [] : [before]
+  const after = { start: removed.end, end: range.end }
+  return removed.end.length === 0 || isEmpty(after) ? parts : [...parts, after]
+}
+
+/** True if `range` ends strictly before `key`, so that the two are not adjacent. */
+function endsBefore({ end }: KeyRange, key: Uint8Array): boolean {
+  return end.length > 0 && compareBytes(end, key) < 0
+}
+
+function compareEnds(one: Uint8Array, other: Uint8Array): number {
+  if (one.length === 0 || other.length === 0) return other.length - one.length === 0 ? 0 : one.length === 0 ? 1 : -1
+  return compareBytes(one, other)
+}

@@ -1,0 +1,122 @@
+import {
+  checkArgument,
+  checkBytes,
+  compareBytes,
+  concatBytes,
+  emptyBytes,
+  type KeyRange,
+  keyRangeCheck,
+} from '@stratakv/core'
+import { decodeBytes, encodeBytes } from '@stratakv/wasm'
+import { keyspacePrefix, keyspacePrefixBytes, keyspaceRange } from '../keyspace.ts'
+import { v2 } from '../v2.ts'
+
+/**
+ * Classifies a key in API V1's `default` column family by its bytes:
+ * - `raw`: a raw key, which is migrated to API V2.
+ * - `tidb`: a versioned TiDB key, which is left unchanged.
+ * - `reserved`: a key in the range that API V2 uses for its own keys.
+ *
+ * Values of non-TiDB transactions are classified as `raw`. A migration does not start while any exist, which it detects
+ * from their records in `write`.
+ */
+export type V1KeyKind = 'raw' | 'tidb' | 'reserved'
+
+const groupBytes = 9
+const timestampBytes = 8
+
+export function v1KeyKindOf(key: Uint8Array): V1KeyKind {
+  checkBytes('key', key)
+  if (isReservedKey(key)) return 'reserved'
+  if (!isVersionKey(key)) return 'raw'
+  // Keyspaces with ids from 65536 on.
+  if (key[0] === 0x72 || key[0] === 0x78) return 'reserved'
+  return isTidbKey(decodeBytes(key).key) ? 'tidb' : 'raw'
+}
+
+/**
+ * True when a transactional key, not encoded, has TiDB's layout: `t` and a table id, or `m`, a memcomparable name and a type of 8 bytes. The
+ * first byte alone would also match an application's `task/1`.
+ */
+export function isTidbKey(key: Uint8Array): boolean {
+  checkBytes('key', key)
+  if (key[0] === 0x74) return key.length >= 9 && (key[1] === 0x80 || key[1] === 0xff || key[1] === 0x7f)
+  if (key[0] !== 0x6d) return false
+  let marker = groupBytes
+  while (key[marker] === 0xff) marker += groupBytes
+  const type = key.subarray(marker + 1, marker + 9)
+  return (
+    isVersionKey(key.subarray(1, marker + 9)) && type.length === 8 && type.subarray(0, 7).every((byte) => byte === 0)
+  )
+}
+
+/** True for `r` or `x`, followed by a zero byte. Keyspaces have such keys if their id is below 65536. */
+export function isReservedKey(key: Uint8Array): boolean {
+  checkBytes('key', key)
+  return key[1] === 0 && (key[0] === 0x72 || key[0] === 0x78)
+}
+
+/** True when the key looks like a memcomparable-encoded key followed by a timestamp. */
+export function isVersionKey(key: Uint8Array): boolean {
+  checkBytes('key', key)
+  const encodedBytes = key.length - timestampBytes
+  if (encodedBytes < groupBytes || encodedBytes % groupBytes !== 0) return false
+  for (let marker = groupBytes - 1; marker < encodedBytes - 1; marker += groupBytes) {
+    if (key[marker] !== 0xff) return false
+  }
+  const padding = 0xff - key[encodedBytes - 1]!
+  if (padding < 1 || padding >= groupBytes) return false
+  return key.subarray(encodedBytes - 1 - padding, encodedBytes - 1).every((byte) => byte === 0)
+}
+
+const defaultKeyspace = keyspaceRange('raw', 0)
+const prefix = keyspacePrefix('raw', 0)
+
+/** The encoded range that migrated raw keys are written to: keyspace 0, `DEFAULT`. */
+export const migrationTargetRange: KeyRange = {
+  start: encodeBytes(defaultKeyspace.start),
+  end: encodeBytes(defaultKeyspace.end),
+}
+
+/** Converts an API V1 raw key to its unencoded API V2 key. */
+export function toV2Key(v1Key: Uint8Array): Uint8Array {
+  checkBytes('v1Key', v1Key)
+  return concatBytes(prefix, v1Key)
+}
+
+/** The inverse of {@link toV2Key}. Returns `undefined` if the key is in another keyspace. */
+export function v1KeyOf(key: Uint8Array): Uint8Array | undefined {
+  checkBytes('key', key)
+  return prefix.every((byte, index) => key[index] === byte) ? key.subarray(keyspacePrefixBytes) : undefined
+}
+
+/** Converts a range of API V1 raw keys to the encoded range of their API V2 copies. */
+export function toV2Range(range: KeyRange): KeyRange {
+  checkArgument('range', range, keyRangeCheck)
+  const { start, end } = range
+  return {
+    start: encodeBytes(toV2Key(start)),
+    end: end.length === 0 ? migrationTargetRange.end : encodeBytes(toV2Key(end)),
+  }
+}
+
+/**
+ * Returns the range of API V1 raw keys whose API V2 copies are in a region, or `undefined` if there are none. The
+ * region's boundaries may be anywhere.
+ * @throws MalformedRawDataError if a boundary within the target range is not a valid API V2 key
+ */
+export function toV1Range(range: KeyRange): KeyRange | undefined {
+  checkArgument('range', range, keyRangeCheck)
+  const { start, end } = range
+  const from = toV1Boundary(start)
+  const to = end.length === 0 ? 'after' : toV1Boundary(end)
+  if (from === 'after' || to === 'before') return undefined
+  return { start: from === 'before' ? emptyBytes : from, end: to === 'after' ? emptyBytes : to }
+}
+
+/** Converts a region boundary to an API V1 raw key, or reports that it is before or after the target range. */
+function toV1Boundary(boundary: Uint8Array): Uint8Array | 'before' | 'after' {
+  if (compareBytes(boundary, migrationTargetRange.start) <= 0) return 'before'
+  if (compareBytes(boundary, migrationTargetRange.end) >= 0) return 'after'
+  return v1KeyOf(v2().decodeRawKey(boundary)) ?? 'after'
+}

@@ -1,0 +1,61 @@
+import { type Clock, type Instant, sleep } from '@stratakv/core'
+
+export interface ScanLimiterOptions {
+  /** Maximum number of concurrent scans. Each holds an engine snapshot. */
+  readonly concurrency: number
+  /** Bytes that all scans together may read in a second. */
+  readonly bytesPerSecond: number
+}
+
+/** How long a scan may run before it yields to the event loop. */
+const sliceMs = 5
+
+/** Limits the concurrency and throughput of incremental scans. */
+export class ScanLimiter {
+  readonly #clock: Clock
+  readonly #options: ScanLimiterOptions
+  #runningCount = 0
+  #waiting: (() => void)[] = []
+  /** When the rate limit has caught up with the bytes read so far. */
+  #busyUntil: Instant = Number.NEGATIVE_INFINITY
+
+  constructor(clock: Clock, options: ScanLimiterOptions) {
+    this.#clock = clock
+    this.#options = options
+  }
+
+  get runningCount(): number {
+    return this.#runningCount
+  }
+
+  get waitingCount(): number {
+    return this.#waiting.length
+  }
+
+  /** Waits for a scan slot. Each call must be paired with `release`. */
+  async acquire(): Promise<void> {
+    if (this.#runningCount < this.#options.concurrency) this.#runningCount++
+    else await new Promise<void>((resolve) => this.#waiting.push(resolve))
+  }
+
+  release(): void {
+    const next = this.#waiting.shift()
+    // Hand the slot directly to the next scan.
+    if (next === undefined) this.#runningCount--
+    else next()
+  }
+
+  /**
+   * Must be called between pages. Waits if the scan has used its time slice, or if scans exceed the rate limit.
+   * @param since when the scan started or last waited
+   * @returns the new value for `since`
+   */
+  async throttle(since: Instant, readBytes: number): Promise<Instant> {
+    const now = this.#clock.now()
+    this.#busyUntil = Math.max(this.#busyUntil, now) + (readBytes / this.#options.bytesPerSecond) * 1000
+    const aheadMs = this.#busyUntil - now
+    if (aheadMs < sliceMs && now - since < sliceMs) return since
+    await sleep(this.#clock, aheadMs < sliceMs ? 0 : aheadMs)
+    return this.#clock.now()
+  }
+}

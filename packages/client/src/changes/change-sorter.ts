@@ -1,0 +1,105 @@
+import { compareBytes, maxTimestamp, type Timestamp } from '@stratakv/core'
+import type { Change } from './change.ts'
+
+/** Memory overhead of one change beyond its key and value, in bytes: four objects and an array slot. */
+const changeOverheadBytes = 300
+
+function sizeOf({ key, value }: Change): number {
+  return changeOverheadBytes + key.length + (value?.length ?? 0)
+}
+
+/**
+ * Buffers changes that cannot be emitted yet. They arrive from many regions out of order, sometimes duplicated, and are
+ * emitted in commit order.
+ */
+export class ChangeSorter {
+  #changes: Change[] = []
+  /** Length of the sorted prefix. */
+  #sortedCount = 0
+  #bytes = 0
+  #first: Timestamp = maxTimestamp
+
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  /** The lowest buffered timestamp, or `maxTimestamp` if the buffer is empty. */
+  get firstTimestamp(): Timestamp {
+    return this.#first
+  }
+
+  add(change: Change): void {
+    const changes = this.#changes
+    const last = changes[changes.length - 1]
+    if (this.#sortedCount === changes.length && (last === undefined || last.timestamp < change.timestamp)) {
+      this.#sortedCount++
+    }
+    changes.push(change)
+    this.#bytes += sizeOf(change)
+    if (change.timestamp < this.#first) this.#first = change.timestamp
+  }
+
+  /**
+   * Removes and returns the changes up to and including `timestamp`, sorted and deduplicated. Stops at `maxCount`, but
+   * never between two changes with the same timestamp.
+   */
+  take(timestamp: Timestamp, maxCount: number): Change[] {
+    if (this.#first > timestamp) return []
+    this.#sort()
+    const changes = this.#changes
+    const taken: Change[] = []
+    let at = 0
+    for (; at < changes.length; at++) {
+      const change = changes[at]!
+      if (change.timestamp > timestamp) break
+      const last = taken[taken.length - 1]
+      if (taken.length >= maxCount && last!.timestamp !== change.timestamp) break
+      this.#bytes -= sizeOf(change)
+      if (last === undefined || compareChanges(last, change) !== 0) taken.push(change)
+    }
+    this.#keep(changes.slice(at))
+    return taken
+  }
+
+  /**
+   * Drops the newest changes until the rest fit in `maxBytes`. Changes with the same timestamp are kept or dropped
+   * together, and those with the lowest timestamp are always kept, which guarantees progress. Returns the newest
+   * remaining timestamp, or `undefined` if nothing was dropped.
+   */
+  dropNewest(maxBytes: number): Timestamp | undefined {
+    this.#sort()
+    const changes = this.#changes
+    let keptCount = 0
+    let keptBytes = 0
+    for (let at = 0, bytes = 0; at < changes.length; ) {
+      const { timestamp } = changes[at]!
+      for (; at < changes.length && changes[at]!.timestamp === timestamp; at++) bytes += sizeOf(changes[at]!)
+      if (keptCount > 0 && bytes > maxBytes) break
+      keptCount = at
+      keptBytes = bytes
+    }
+    if (keptCount === changes.length) return undefined
+    this.#bytes = keptBytes
+    this.#keep(changes.slice(0, keptCount))
+    return this.#changes[keptCount - 1]!.timestamp
+  }
+
+  #sort(): void {
+    // The array is mostly sorted already, so the built-in sort needs little more than one pass.
+    if (this.#sortedCount < this.#changes.length) this.#changes.sort(compareChanges)
+    this.#sortedCount = this.#changes.length
+  }
+
+  #keep(changes: Change[]): void {
+    this.#changes = changes
+    this.#sortedCount = changes.length
+    this.#first = changes[0]?.timestamp ?? maxTimestamp
+  }
+}
+
+function compareChanges(left: Change, right: Change): number {
+  if (left.timestamp !== right.timestamp) return left.timestamp < right.timestamp ? -1 : 1
+  if (left.startTimestamp !== right.startTimestamp) return left.startTimestamp < right.startTimestamp ? -1 : 1
+  if (left.kind !== right.kind) return left.kind < right.kind ? -1 : 1
+  return compareBytes(left.key, right.key)
+}

@@ -1,0 +1,80 @@
+import type { Clock, PlacementDriver, Timer, Timestamp } from '@stratakv/core'
+import { type CallScope, retryPdRequest } from '../call-scope.ts'
+import { TimestampUnavailableError } from '../txn/errors.ts'
+import type { ChangeRetention } from './change.ts'
+import { ChangesExpiredError } from './errors.ts'
+
+/** Number of renewals per TTL period. */
+const renewalCount = 3
+/** Maximum renewal interval. A consumer that keeps up delays GC by about this long, regardless of its TTL. */
+const maxRenewalSeconds = 60
+/** Prefix of the service IDs, which keeps them from replacing the safe points of other services. */
+const namePrefix = 'changes/'
+
+export interface ConsumerSafePointDeps {
+  readonly placementDriver: PlacementDriver
+  readonly clock: Clock
+  /** Used for backoff while PD is unavailable. Its signal aborts the safe point's requests. */
+  readonly scope: CallScope
+  /**
+   * Called when a renewal fails permanently: the client or PD is closed, or the safe point expired and GC has passed
+   * it.
+   */
+  readonly onFailed: (error: unknown) => void
+}
+
+/** A service safe point that keeps GC from deleting the changes a consumer has not processed yet. */
+export class ConsumerSafePoint {
+  readonly #deps: ConsumerSafePointDeps
+  readonly #consumer: ChangeRetention
+  #from: Timestamp
+  #timer: Timer | undefined
+  #isClosed = false
+
+  private constructor(deps: ConsumerSafePointDeps, consumer: ChangeRetention, from: Timestamp) {
+    this.#deps = deps
+    this.#consumer = consumer
+    this.#from = from
+  }
+
+  /** Resolves once all existing changes after `from` are protected. @throws ChangesExpiredError */
+  static async open(
+    deps: ConsumerSafePointDeps,
+    consumer: ChangeRetention,
+    from: Timestamp,
+  ): Promise<ConsumerSafePoint> {
+    const safePoint = new ConsumerSafePoint(deps, consumer, from)
+    await safePoint.#renew()
+    return safePoint
+  }
+
+  /** Releases the changes up to `timestamp`. PD is updated at the next renewal. */
+  advance(timestamp: Timestamp): void {
+    this.#from = timestamp
+  }
+
+  /** Stops renewing. The changes stay protected for the consumer's TTL. Idempotent. */
+  close(): void {
+    this.#isClosed = true
+    this.#timer?.cancel()
+  }
+
+  async #renew(): Promise<void> {
+    const { placementDriver, clock, scope } = this.#deps
+    const { name, ttlSeconds: seconds } = this.#consumer
+    const wrapError = (cause: unknown) => new TimestampUnavailableError('safe point', cause)
+    const from = this.#from
+    const renewalSeconds = Math.min(seconds / renewalCount, maxRenewalSeconds)
+    // The consumer may stop just before the next renewal, and PD rounds its clock down to whole seconds.
+    const ttlSeconds = seconds + Math.ceil(renewalSeconds) + 1
+    const update = () => placementDriver.updateServiceSafePoint(`${namePrefix}${name}`, from, ttlSeconds)
+    const lowest = await retryPdRequest(scope, update, wrapError)
+    // PD ignores a service safe point below the lowest one, without an error.
+    if (lowest.safePoint > from) throw new ChangesExpiredError(from, lowest.safePoint)
+    if (this.#isClosed) return
+    const renewLater = () => {
+      this.#renew().catch(this.#deps.onFailed)
+    }
+    this.#timer = clock.after(renewalSeconds * 1000, renewLater)
+  }
+}

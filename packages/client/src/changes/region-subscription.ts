@@ -1,0 +1,152 @@
+import type { ClusterId, MaybePromise, RegionWithLeader, RpcStatusError, Timestamp } from '@stratakv/core'
+import { isPromise } from '@stratakv/core'
+import { ChangeDataRequest, type Event_Row, type Error as FeedError } from '@stratakv/proto/cdcpb'
+import type { EventStream, Subscription } from './event-stream.ts'
+import type { MergedChanges } from './merged-changes.ts'
+import { RowReader, type RowReaderDeps } from './row-reader.ts'
+import type { Span } from './span.ts'
+
+/**
+ * The TiCDC version sent to stores. From 4.0.8 on, they batch the resolved timestamps of many regions into one message.
+ */
+const protocolVersion = '6.1.0'
+
+/** The feed that owns a subscription. Each `on...` callback ends the subscription. */
+export interface SubscriptionHost {
+  readonly merged: MergedChanges
+  readonly rows: RowReaderDeps
+  /** Throws if changes after `timestamp` may have been garbage collected. */
+  checkHistory(timestamp: Timestamp): MaybePromise<void>
+  /** The store has ended the subscription. */
+  onRejected(subscription: RegionSubscription, error: FeedError): void
+  onDisconnected(subscription: RegionSubscription, error: RpcStatusError | undefined): void
+  /** A value was dropped to save memory, and is needed now. */
+  onValueMissing(subscription: RegionSubscription): void
+  /** Changes above the ceiling are being discarded, so the subscription is useless for now. */
+  onCeiling(subscription: RegionSubscription): void
+  /** A non-retryable error occurred. */
+  onFailed(error: unknown): void
+}
+
+export interface SubscriptionOptions {
+  readonly requestId: number
+  readonly clusterId: ClusterId
+  readonly route: RegionWithLeader
+  /** The subscribed spans of the region, all from the same source. */
+  readonly spans: readonly Span[]
+}
+
+/** A subscription to the changes of one region on one store. */
+export class RegionSubscription implements Subscription {
+  readonly requestId: number
+  readonly request: ChangeDataRequest
+  readonly route: RegionWithLeader
+  readonly spans: readonly Span[]
+  /** The stream that carries the subscription. Undefined until the store's address is known. */
+  stream: EventStream | undefined
+  readonly #host: SubscriptionHost
+  readonly #rows: RowReader
+  #state: 'scanning' | 'checking' | 'live' | 'ended' = 'scanning'
+  /** The latest resolved timestamp received from the store. */
+  #resolvedTs: Timestamp = 0n
+  /** Upper bound of the changes that this subscription will not deliver again, including those that earlier subscriptions have buffered. */
+  #newest: Timestamp
+  /** True if changes above the ceiling arrived and were discarded. */
+  #hasDroppedChanges = false
+
+  constructor(host: SubscriptionHost, { requestId, clusterId, route, spans }: SubscriptionOptions) {
+    const { source, resolved } = spans[0]!
+    const { id: regionId, epoch } = route.region
+    this.requestId = requestId
+    this.route = route
+    this.spans = spans
+    this.#host = host
+    this.#newest = resolved
+    this.#rows = new RowReader(source, host.rows)
+    this.request = ChangeDataRequest.create({
+      header: { clusterId, ticdcVersion: protocolVersion },
+      regionId,
+      regionEpoch: { confVer: epoch.confVer, version: epoch.version },
+      checkpointTs: resolved,
+      startKey: spans[0]!.keys.start,
+      endKey: spans[spans.length - 1]!.keys.end,
+      requestId,
+      kvApi: source.api,
+    })
+  }
+
+  get isEnded(): boolean {
+    return this.#state === 'ended'
+  }
+
+  get hasDroppedChanges(): boolean {
+    return this.#hasDroppedChanges
+  }
+
+  /** Frees the memory of all values that are not committed yet. */
+  dropPrewrites(): void {
+    this.#rows.dropPrewrites()
+  }
+
+  /** Call this once the host has taken the spans back. Further events are ignored. */
+  end(): void {
+    this.#state = 'ended'
+    this.#rows.dropPrewrites()
+  }
+
+  onRows(rows: readonly Event_Row[]): void {
+    if (this.#state === 'ended') return
+    const { merged } = this.#host
+    const isComplete = this.#rows.read(rows, (change) => {
+      if (!merged.add(change)) this.#hasDroppedChanges = true
+      if (change.timestamp > this.#newest) this.#newest = change.timestamp
+    })
+    if (!isComplete) this.#host.onValueMissing(this)
+    else if (this.#rows.isInitialized && this.#state === 'scanning') this.#check()
+  }
+
+  onResolved(timestamp: Timestamp): void {
+    if (this.#state === 'ended' || !this.#rows.isInitialized) return
+    if (timestamp > this.#resolvedTs) this.#resolvedTs = timestamp
+    if (this.#state === 'live') this.#advance()
+  }
+
+  onError(error: FeedError): void {
+    if (this.#state !== 'ended') this.#host.onRejected(this, error)
+  }
+
+  onDisconnected(error: RpcStatusError | undefined): void {
+    if (this.#state !== 'ended') this.#host.onDisconnected(this, error)
+  }
+
+  /** The newest changes of all regions were dropped. */
+  onShrunk(): void {
+    if (this.#newest > this.#host.merged.ceiling) this.#hasDroppedChanges = true
+  }
+
+  /** Checks the safe point after the incremental scan, so that the check covers everything the scan read. */
+  #check(): void {
+    this.#state = 'checking'
+    const goLive = () => {
+      if (this.#state !== 'checking') return
+      this.#state = 'live'
+      for (const span of this.spans) span.scope = undefined
+      this.#advance()
+    }
+    try {
+      const checked = this.#host.checkHistory(this.request.checkpointTs)
+      if (isPromise(checked)) checked.then(goLive, (error: unknown) => this.#host.onFailed(error))
+      else goLive()
+    } catch (error) {
+      this.#host.onFailed(error)
+    }
+  }
+
+  #advance(): void {
+    const { merged } = this.#host
+    const { ceiling } = merged
+    const reached = this.#hasDroppedChanges && this.#resolvedTs > ceiling ? ceiling : this.#resolvedTs
+    for (const span of this.spans) merged.advance(span, reached)
+    if (this.#hasDroppedChanges && reached >= ceiling) this.#host.onCeiling(this)
+  }
+}

@@ -1,0 +1,117 @@
+import type { Region } from '../src/region.ts'
+import type { RegionOperator } from '../src/region-operator.ts'
+import {
+  bootstrapped,
+  heartbeat,
+  key,
+  type PlacementDriverFixture,
+  stats,
+  storeMeta,
+} from './placement-driver-fixture.ts'
+import type { TestApi } from './test-api.ts'
+
+/** Maximum number of heartbeats that a test sends while waiting for an operator. */
+const maxAttempts = 300
+
+/** Tests for the operators that a store receives for its regions, and for `askSplit`. */
+export function placementDriverOperators(
+  { describe, it, expect }: TestApi,
+  using: (body: (subject: PlacementDriverFixture) => Promise<void>) => Promise<void>,
+  rejects: (call: Promise<unknown>) => Promise<boolean>,
+): void {
+  async function operatorsArrived(subject: PlacementDriverFixture): Promise<void> {
+    await subject.reportsArrived?.()
+    if (subject.operatorsArrived !== undefined) await subject.operatorsArrived()
+    else for (let microtask = 0; microtask < 50; microtask++) await Promise.resolve()
+  }
+
+  describe('heartbeat streams', () => {
+    it('deliver heartbeats until they are closed', () =>
+      using(async (subject) => {
+        const { pd } = subject
+        const { store, region } = await bootstrapped(pd)
+        const leader = region.peers[0]!
+        const heartbeats = pd.openRegionHeartbeats(store.id, () => {})
+        await heartbeats.report(heartbeat(region, leader))
+        await subject.reportsArrived?.()
+        expect(await pd.regionById(region.id)).toEqual({ region, leader })
+        heartbeats.close()
+        heartbeats.close()
+        expect(await rejects(heartbeats.report(heartbeat(region, leader)))).toBe(true)
+      }))
+
+    it('add a replica on another store to an under-replicated region, and resend the step until it is done', () =>
+      using(async (subject) => {
+        const { pd } = subject
+        const { store, region } = await bootstrapped(pd)
+        const second = storeMeta(await pd.allocateIds(1), 'second:20160')
+        await pd.putStore(second)
+        for (const each of [store, second]) await pd.storeHeartbeat(stats(each.id))
+        const received: RegionOperator[] = []
+        let isInsideCall = false
+        const heartbeats = pd.openRegionHeartbeats(store.id, (operator) => {
+          expect(isInsideCall).toBe(false)
+          received.push(operator)
+        })
+        const report = async (of: Region) => {
+          isInsideCall = true
+          const sent = heartbeats.report(heartbeat(of, of.peers[0]!))
+          isInsideCall = false
+          await sent
+        }
+        const awaitOperator = async (of: Region, wanted: string) => {
+          const receivedBefore = received.length
+          for (let attempt = 0; attempt < maxAttempts; attempt++) {
+            await report(of)
+            await operatorsArrived(subject)
+            const found = received.slice(receivedBefore).find(({ epoch, step }) => {
+              return epoch.confVer === of.epoch.confVer && step.type === 'change-peer' && step.change.type === wanted
+            })
+            if (found !== undefined) return found
+          }
+          throw new Error(`no ${wanted} operator arrived`)
+        }
+        const first = await awaitOperator(region, 'add-learner')
+        expect([first.regionId, first.epoch, first.targetPeer]).toEqual([region.id, region.epoch, region.peers[0]])
+        const again = await awaitOperator(region, 'add-learner')
+        expect(again.step).toEqual(first.step)
+        const added = first.step.type === 'change-peer' ? first.step.change.peer : undefined
+        expect(added?.storeId).toBe(second.id)
+        const grown: Region = {
+          ...region,
+          epoch: { ...region.epoch, confVer: region.epoch.confVer + 1 },
+          peers: [...region.peers, { id: added!.id, storeId: second.id, role: 'learner' }],
+        }
+        const promotion = await awaitOperator(grown, 'add-voter')
+        expect(promotion.step).toEqual({
+          type: 'change-peer',
+          change: { type: 'add-voter', peer: { id: added!.id, storeId: second.id, role: 'voter' } },
+        })
+        heartbeats.close()
+        const receivedBefore = received.length
+        await operatorsArrived(subject)
+        expect(received.length).toBe(receivedBefore)
+      }))
+  })
+
+  describe('splits', () => {
+    it('get new region and peer IDs, only for the current epoch', () =>
+      using(async (subject) => {
+        const { pd } = subject
+        const { region } = await bootstrapped(pd)
+        const current: Region = { ...region, epoch: { confVer: 2, version: 2 } }
+        await pd.regionHeartbeat(heartbeat(current, region.peers[0]!))
+        await subject.reportsArrived?.()
+        const given = await pd.askSplit(current, 3)
+        expect(given.length).toBe(3)
+        const ids = given.flatMap(({ regionId, peerIds }) => [regionId, ...peerIds])
+        expect(ids.length).toBe(6)
+        expect(new Set(ids).size).toBe(6)
+        expect((await pd.allocateIds(1)) > Math.max(...ids)).toBe(true)
+        expect(await rejects(pd.askSplit(region, 1))).toBe(true)
+        for (const count of [0, -1, 1.5]) expect(await rejects(pd.askSplit(current, count))).toBe(true)
+        const unknown: Region = { ...current, id: await pd.allocateIds(1), startKey: key('k'), epoch: region.epoch }
+        expect(await rejects(pd.askSplit(unknown, 1))).toBe(true)
+      }))
+  })
+}

@@ -1,0 +1,107 @@
+import { checkArgument, is } from './arguments.ts'
+import { emptyBytes } from './byte-order.ts'
+
+/** Size of the longest varint, which has 64 bits of data. */
+export const maxVarintBytes = 10
+
+/** Returned by {@link VarintCursor.next} if the input ends inside a varint. */
+export const varintTruncated = -1
+/** The number has more than 64 bits. */
+export const varintOverflow = -2
+/** The number is above 2^53 - 1. The cursor has moved past it. */
+export const varintUnsafe = -3
+
+/** Size in bytes of a non-negative safe integer as a varint. @throws InvalidArgumentError */
+export function varintBytes(value: number): number {
+  if (!Number.isSafeInteger(value) || value < 0) checkArgument('value', value, is.unsigned)
+  let bytes = 1
+  for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 0x80)) bytes++
+  return bytes
+}
+
+/**
+ * Writes a safe integer as unsigned LEB128: seven bits per byte, low bits first. Returns the offset after it. `target`
+ * must have space for {@link varintBytes} bytes.
+ * @throws InvalidArgumentError
+ */
+export function putVarint(target: Uint8Array, offset: number, value: number): number {
+  if (!(target instanceof Uint8Array)) checkArgument('target', target, is.bytes)
+  if (!Number.isSafeInteger(offset) || offset < 0) checkArgument('offset', offset, is.unsigned)
+  if (!Number.isSafeInteger(value) || value < 0) checkArgument('value', value, is.unsigned)
+  let at = offset
+  let rest = value
+  // Bit operations work on 32 bits, so larger numbers are divided first.
+  while (rest > 0x7fff_ffff) {
+    target[at++] = (rest % 0x80) | 0x80
+    rest = Math.floor(rest / 0x80)
+  }
+  while (rest >= 0x80) {
+    target[at++] = (rest & 0x7f) | 0x80
+    rest >>>= 7
+  }
+  target[at++] = rest
+  return at
+}
+
+/** Reads consecutive varints without allocating objects or bigints. */
+export class VarintCursor {
+  /** The input. */
+  bytes: Uint8Array = emptyBytes
+  /** Offset of the next varint. */
+  at = 0
+  /** End of the readable bytes. */
+  end = 0
+
+  /** Reads `bytes` in `[at, end)` from now on, without copying them. @throws InvalidArgumentError */
+  reset(bytes: Uint8Array, at: number, end: number): this {
+    if (!(bytes instanceof Uint8Array)) checkArgument('bytes', bytes, is.bytes)
+    if (!Number.isSafeInteger(at) || at < 0) checkArgument('at', at, is.unsigned)
+    if (!Number.isSafeInteger(end) || end > bytes.length) checkArgument('end', end, is.integer(0, bytes.length))
+    this.bytes = bytes
+    this.at = at
+    this.end = end
+    return this
+  }
+
+  /**
+   * The next number, or one of the negative constants above. Accepts encodings that are longer than necessary, as the Rust engine does.
+   */
+  next(): number {
+    const { bytes, end } = this
+    let at = this.at
+    if (at >= end) return varintTruncated
+    let byte = bytes[at++]!
+    if (byte < 0x80) {
+      this.at = at
+      return byte
+    }
+    let low = byte & 0x7f
+    for (let shift = 7; shift < 28; shift += 7) {
+      if (at >= end) return varintTruncated
+      byte = bytes[at++]!
+      low |= (byte & 0x7f) << shift
+      if (byte < 0x80) {
+        this.at = at
+        return low
+      }
+    }
+    return this.#long(at, low)
+  }
+
+  /** Reads the rest of a long number. `low` has its first 28 bits; up to 36 more follow. */
+  #long(from: number, low: number): number {
+    const { bytes, end } = this
+    let high = 0
+    let weight = 1
+    for (let at = from, position = 5; ; position++) {
+      if (at >= end) return varintTruncated
+      const byte = bytes[at++]!
+      if (position === maxVarintBytes && byte > 1) return varintOverflow
+      high += (byte & 0x7f) * weight
+      weight *= 0x80
+      if (byte >= 0x80) continue
+      this.at = at
+      return high < 2 ** 25 ? high * 2 ** 28 + low : varintUnsafe
+    }
+  }
+}

@@ -1,0 +1,158 @@
+import type { StoreHistory } from '../data/store-histories.ts'
+
+/** One value per time of its {@link SeriesSet}. `null` means no data. */
+export interface Series {
+  readonly name: string
+  readonly values: readonly (number | null)[]
+}
+
+/** Series that share a time axis. */
+export interface SeriesSet {
+  /** Interval start times in Unix milliseconds, ascending. */
+  readonly times: readonly number[]
+  readonly intervalMs: number
+  readonly series: readonly Series[]
+}
+
+/** The maximum value of a chart, with its series and time. */
+export interface Peak {
+  readonly seriesName: string
+  readonly timeMs: number
+  readonly value: number
+}
+
+/** More series than this are hard to distinguish in one chart. */
+const maxCommandTypes = 5
+
+/** Returns the most frequent command types, such as `kv_get`. */
+export function busiestCommands(histories: readonly StoreHistory[]): string[] {
+  const sums = new Map<string, number>()
+  for (const [name, values] of histories.flatMap(({ report }) => Object.entries(report?.metrics ?? {}))) {
+    if (!name.startsWith('rate:')) continue
+    const kind = name.slice('rate:'.length)
+    sums.set(kind, (sums.get(kind) ?? 0) + values.reduce<number>((sum, value) => sum + (value ?? 0), 0))
+  }
+  const busy = [...sums].filter(([, sum]) => sum > 0).sort(([, one], [, other]) => other - one)
+  return busy.slice(0, maxCommandTypes).map(([kind]) => kind)
+}
+
+/** Returns one series per command type across all stores: the sum of `rate`, or the maximum of `p99_ms`. */
+export function seriesByCommand(
+  histories: readonly StoreHistory[],
+  kinds: readonly string[],
+  metric: 'rate' | 'p99_ms',
+): SeriesSet {
+  const combine = metric === 'rate' ? (one: number, other: number) => one + other : Math.max
+  return buildSeriesSet(
+    histories,
+    kinds.map((kind) => ({
+      name: kind,
+      metrics: histories.map((history) => valuesByTime(history, `${metric}:${kind}`)),
+      combine,
+    })),
+  )
+}
+
+/** Returns failed requests per second, with one series for each store that has failures. */
+export function failureSeries(histories: readonly StoreHistory[]): SeriesSet {
+  const failing = histories.map((history) => {
+    const names = Object.keys(history.report?.metrics ?? {}).filter((name) => name.startsWith('failures:'))
+    const metrics = names.map((name) => valuesByTime(history, name))
+    return { name: `Store ${history.storeId}`, metrics, combine: (one: number, other: number) => one + other }
+  })
+  return buildSeriesSet(
+    histories,
+    failing.filter(({ metrics }) => metrics.length > 0),
+  )
+}
+
+/** Returns one series per store. */
+export function seriesByStore(histories: readonly StoreHistory[], metric: string): SeriesSet {
+  return buildSeriesSet(
+    histories,
+    histories.map((history) => ({
+      name: `Store ${history.storeId}`,
+      metrics: [valuesByTime(history, metric)],
+      combine: Math.max,
+    })),
+  )
+}
+
+interface SeriesSource {
+  readonly name: string
+  readonly metrics: readonly ReadonlyMap<number, number>[]
+  /** Combines values that have the same time. */
+  readonly combine: (one: number, other: number) => number
+}
+
+function buildSeriesSet(histories: readonly StoreHistory[], parts: readonly SeriesSource[]): SeriesSet {
+  const reports = histories.flatMap(({ report }) => (report === undefined ? [] : [report]))
+  const times = new Set<number>()
+  for (const { from, interval_ms, metrics } of reports) {
+    const count = Math.max(0, ...Object.values(metrics).map(({ length }) => length))
+    for (let index = 0; index < count; index++) times.add(from + index * interval_ms)
+  }
+  const sorted = [...times].sort((one, other) => one - other)
+  return {
+    times: sorted,
+    intervalMs: Math.max(0, ...reports.map(({ interval_ms }) => interval_ms)),
+    series: parts.map(({ name, metrics, combine }) => ({
+      name,
+      values: sorted.map((time) => {
+        const values = metrics.flatMap((byTime) => byTime.get(time) ?? [])
+        return values.length === 0 ? null : values.reduce((one, other) => combine(one, other))
+      }),
+    })),
+  }
+}
+
+function valuesByTime({ report }: StoreHistory, metric: string): ReadonlyMap<number, number> {
+  const values = report?.metrics[metric] ?? []
+  return new Map(
+    values.flatMap((value, index) => {
+      return value === null ? [] : [[report!.from + index * report!.interval_ms, value] as const]
+    }),
+  )
+}
+
+/** Returns the maximum over all series, or `undefined` if they are empty or all zero. */
+export function peakOf({ times, series }: SeriesSet): Peak | undefined {
+  let peak: Peak | undefined
+  for (const { name, values } of series) {
+    for (const [index, value] of values.entries()) {
+      if (value !== null && value > (peak?.value ?? 0)) peak = { seriesName: name, timeMs: times[index]!, value }
+    }
+  }
+  return peak
+}
+
+/**
+ * Returns the store with the highest value at `timeMs` among the metrics with the given name prefix. Its profile best
+ * explains a peak.
+ */
+export function storeAt(histories: readonly StoreHistory[], metric: string, timeMs: number): number | undefined {
+  let found: { readonly storeId: number; readonly value: number } | undefined
+  for (const { storeId, report } of histories) {
+    if (report === undefined) continue
+    const index = Math.floor((timeMs - report.from) / report.interval_ms)
+    for (const [name, values] of Object.entries(report.metrics)) {
+      const value = values[index]
+      if (name.startsWith(metric) && typeof value === 'number' && value > (found?.value ?? -1)) {
+        found = { storeId, value }
+      }
+    }
+  }
+  return found?.storeId
+}
+
+/** Downsamples the series to at most `maxRowCount` table rows, keeping the maximum of each. */
+export function tableRows({ times, series }: SeriesSet, maxRowCount: number) {
+  const length = Math.max(1, Math.ceil(times.length / maxRowCount))
+  return Array.from({ length: Math.ceil(times.length / length) }, (_, row) => ({
+    timeMs: times[row * length]!,
+    values: series.map(({ values }) => {
+      const known = values.slice(row * length, (row + 1) * length).filter((value) => value !== null)
+      return known.length === 0 ? undefined : Math.max(...known)
+    }),
+  }))
+}

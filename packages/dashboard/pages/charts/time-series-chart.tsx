@@ -1,0 +1,225 @@
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import uPlot from 'uplot'
+import { Link } from '../shell/link.tsx'
+import { navigate, updateUrl } from '../shell/url-state.ts'
+import { Table } from '../ui/table.tsx'
+import { peakOf, type SeriesSet, tableRows } from './series.ts'
+
+interface TimeSeriesChartProps {
+  readonly title: string
+  readonly set: SeriesSet
+  /** Formats a value with its unit. */
+  readonly format: (value: number) => string
+  /** Returns the store whose profile best explains a point in time. If omitted, there are no profile links. */
+  readonly storeAt?: (timeMs: number) => number | undefined
+  /** Shown when there are no series. */
+  readonly empty: string
+}
+
+const height = 160
+const maxRowCount = 20
+
+/**
+ * A line chart with a legend and a data table. Dragging selects a time range for all charts; clicking opens the profile
+ * for that time.
+ */
+export function TimeSeriesChart({ title, set, format, storeAt, empty }: TimeSeriesChartProps) {
+  const [cursor, setCursor] = useState<number | undefined>()
+  const peak = useMemo(() => peakOf(set), [set])
+  const profileAt = (timeMs: number) => {
+    const storeId = storeAt?.(timeMs)
+    return storeId === undefined
+      ? undefined
+      : `?page=profiles&node=${storeId}&from=${timeMs}&to=${timeMs + set.intervalMs}`
+  }
+  const summary =
+    peak === undefined
+      ? 'always 0'
+      : `peak ${format(peak.value)} at ${formatClockTime(peak.timeMs)}, ${peak.seriesName}`
+  const toProfile = peak && profileAt(peak.timeMs)
+  return (
+    <figure class="time-series">
+      <figcaption>{title}</figcaption>
+      {set.series.length === 0 ? (
+        <p class="muted">{empty}</p>
+      ) : (
+        <>
+          <ul class="chart-legend">
+            {set.series.map(({ name, values }, index) => (
+              <li key={name}>
+                <i class={`series-color series-${index % 6}`} />
+                {name} <span class="muted">{formatValue(values[cursor ?? lastIndex(values)], format)}</span>
+              </li>
+            ))}
+          </ul>
+          <Plot label={`${title}: ${summary}`} {...{ set, format, setCursor, profileAt }} />
+          <p class="chart-foot muted">
+            {peak === undefined ? 'Always 0' : `Peak: ${format(peak.value)}, ${formatClockTime(peak.timeMs)}`}
+            {toProfile && (
+              <>
+                {' · '}
+                <Link to={toProfile}>View profile</Link>
+              </>
+            )}
+          </p>
+          <details>
+            <summary>Table</summary>
+            <Table
+              caption={`${title}, maximum per interval`}
+              columns={[
+                { title: 'From', cell: ({ timeMs }) => formatClockTime(timeMs) },
+                ...set.series.map(({ name }, index) => ({
+                  title: name,
+                  cell: ({ values }: ReturnType<typeof tableRows>[number]) => formatValue(values[index], format),
+                  isNumber: true,
+                })),
+              ]}
+              rows={tableRows(set, maxRowCount)}
+              keyOf={({ timeMs }) => timeMs}
+              empty={empty}
+            />
+          </details>
+        </>
+      )}
+    </figure>
+  )
+}
+
+interface PlotProps extends Pick<TimeSeriesChartProps, 'set' | 'format'> {
+  /** Accessible description for screen readers. */
+  readonly label: string
+  readonly setCursor: (index: number | undefined) => void
+  readonly profileAt: (timeMs: number) => string | undefined
+}
+
+/** The plot itself, drawn by uPlot. */
+function Plot({ label, set, format, setCursor, profileAt }: PlotProps) {
+  const container = useRef<HTMLDivElement>(null)
+  const plot = useRef<uPlot>()
+  /** The plot outlives a render, so it must call the callbacks of the latest one. */
+  const latest = useRef({ format, profileAt })
+  latest.current = { format, profileAt }
+  const names = set.series.map(({ name }) => name).join()
+  useLayoutEffect(() => {
+    const element = container.current!
+    const chart = new uPlot(
+      optionsOf(element, set.series.length, {
+        format: (value) => latest.current.format(value),
+        onPoint: setCursor,
+        onSelectRange: (fromMs, toMs) => updateUrl({ from: fromMs, to: toMs }),
+      }),
+      dataOf(set),
+      element,
+    )
+    plot.current = chart
+    // uPlot suppresses the click that ends a drag.
+    chart.over.addEventListener('click', () => {
+      const profile = latest.current.profileAt(timeAt(chart, chart.cursor.left ?? 0))
+      if (profile !== undefined) navigate(profile)
+    })
+    const resized = new ResizeObserver(() => chart.setSize({ width: element.clientWidth, height }))
+    resized.observe(element)
+    const scheme = matchMedia('(prefers-color-scheme: dark)')
+    const redraw = () => chart.redraw()
+    scheme.addEventListener('change', redraw)
+    return () => {
+      resized.disconnect()
+      scheme.removeEventListener('change', redraw)
+      chart.destroy()
+    }
+  }, [names])
+  useEffect(() => plot.current?.setData(dataOf(set)), [set])
+  return <div ref={container} class="chart-field" role="img" aria-label={label} />
+}
+
+interface PlotEvents {
+  readonly format: (value: number) => string
+  readonly onPoint: (index: number | undefined) => void
+  readonly onSelectRange: (fromMs: number, toMs: number) => void
+}
+
+/** Colors come from the style sheet: the axes use the container's, and the series use the legend's. */
+function optionsOf(element: HTMLElement, seriesCount: number, events: PlotEvents): uPlot.Options {
+  const text = () => getComputedStyle(element).color
+  const grid = { stroke: () => getComputedStyle(element).borderTopColor, width: 1 }
+  const color = (index: number) => () =>
+    getComputedStyle(element.closest('figure')!.querySelectorAll('.series-color')[index] ?? element).color
+  return {
+    width: element.clientWidth,
+    height,
+    legend: { show: false },
+    cursor: {
+      y: false,
+      // All charts share the cursor position. Drags are not synchronized, or every chart would update the URL.
+      sync: { key: 'charts', filters: { pub: (type) => type === 'mousemove' || type === 'mouseleave' } },
+      drag: { x: true, y: false, setScale: false },
+    },
+    scales: { y: { range: (_, __, highest) => [0, highest > 0 ? highest * 1.1 : 1] } },
+    axes: [
+      {
+        stroke: text,
+        grid,
+        ticks: grid,
+        size: 32,
+        values: (_, ticks, __, ___, seconds) => ticks.map((tick) => formatTick(tick * 1000, seconds)),
+      },
+      {
+        stroke: text,
+        grid,
+        ticks: grid,
+        size: 70,
+        values: (_, ticks) => ticks.map((tick) => events.format(tick)),
+      },
+    ],
+    series: [
+      {},
+      ...Array.from({ length: seriesCount }, (_, index) => ({
+        stroke: color(index),
+        width: 1.5,
+        points: { show: false },
+      })),
+    ],
+    hooks: {
+      setCursor: [({ cursor }) => events.onPoint(cursor.idx ?? undefined)],
+      setSelect: [
+        (chart) => {
+          const { left, width } = chart.select
+          if (width > 0) events.onSelectRange(timeAt(chart, left), timeAt(chart, left + width))
+        },
+      ],
+    },
+  }
+}
+
+/** Returns the time at a pixel offset from the left edge, in Unix milliseconds. */
+function timeAt(chart: uPlot, left: number): number {
+  return Math.floor(chart.posToVal(left, 'x') * 1000)
+}
+
+function dataOf({ times, series }: SeriesSet): uPlot.AlignedData {
+  return [times.map((time) => time / 1000), ...series.map(({ values }) => [...values])]
+}
+
+/** Returns the index of the last value. The latest interval is usually still incomplete. */
+function lastIndex(values: readonly (number | null)[]): number {
+  return values.findLastIndex((value) => value !== null)
+}
+
+function formatValue(value: number | null | undefined, format: (value: number) => string): string {
+  return value === null || value === undefined ? '–' : format(value)
+}
+
+/** Formats a tick as a time, or as a date at midnight. @param seconds the tick spacing */
+function formatTick(unixMs: number, seconds: number): string {
+  const date = new Date(unixMs)
+  const isMidnight = date.getHours() === 0 && date.getMinutes() === 0
+  if (isMidnight || seconds >= 86_400) return date.toLocaleDateString(undefined, { day: 'numeric', month: 'short' })
+  const clock = { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' } as const
+  return date.toLocaleTimeString(undefined, seconds < 60 ? { ...clock, second: '2-digit' } : clock)
+}
+
+function formatClockTime(unixMs: number): string {
+  const date = new Date(unixMs)
+  const time = date.toLocaleTimeString(undefined, { hourCycle: 'h23' })
+  return date.toDateString() === new Date().toDateString() ? time : `${date.toLocaleDateString()}, ${time}`
+}

@@ -1,0 +1,45 @@
+import { type Polled, readJson, usePolling } from './polled.ts'
+
+/** The response of one store. */
+export interface StoreResponse<T> {
+  readonly storeId: number
+  /** `undefined` if the request failed. */
+  readonly value: T | undefined
+  /** Why the request failed. */
+  readonly error: string | undefined
+}
+
+interface StoreList {
+  readonly stores: readonly { readonly store: { readonly id: number } }[]
+}
+
+/** Polls the same path on the status port of every store. An unreachable store does not affect the others. */
+export function useStoreResponses<T>(path: string, pollIntervalMs?: number): Polled<readonly StoreResponse<T>[]> {
+  return usePolling(
+    path,
+    async (signal) => {
+      const { stores } = await readJson<StoreList>('pd/stores', signal)
+      const ids = stores.map(({ store }) => store.id).sort((one, other) => one - other)
+      return Promise.all(
+        ids.map(async (storeId): Promise<StoreResponse<T>> => {
+          try {
+            return { storeId, value: await readJson<T>(`stores/${storeId}/${path}`, signal), error: undefined }
+          } catch (error) {
+            return { storeId, value: undefined, error: error instanceof Error ? error.message : String(error) }
+          }
+        }),
+      )
+    },
+    pollIntervalMs,
+  )
+}
+
+/** Returns the entries of all stores that responded, each tagged with its store ID. */
+export function entriesOf<T, Entry>(
+  responses: readonly StoreResponse<T>[],
+  of: (value: T) => readonly Entry[],
+): (Entry & { readonly storeId: number })[] {
+  return responses.flatMap(({ storeId, value }) =>
+    value === undefined ? [] : of(value).map((entry) => ({ ...entry, storeId })),
+  )
+}

@@ -1,0 +1,69 @@
+/** The write limits reported by `GET /flow-control`. */
+export interface FlowLimits {
+  /** `null` if writes are not throttled. */
+  readonly bytes_per_second: number | null
+  /** Fraction of commands that are rejected, from 0 to 1. */
+  readonly rejected_ratio: number
+}
+
+/** The flush and compaction backlog of one LSM tree. */
+export interface FlowBacklog {
+  readonly column_families: readonly string[]
+  readonly waiting_memtables: number
+  readonly level0_files: number
+  readonly pending_compaction_bytes: number
+}
+
+export interface FlowStep extends FlowLimits {
+  readonly time: string
+  readonly action: string
+  readonly cause: string
+  readonly column_family: string
+  readonly backlogs: readonly FlowBacklog[]
+}
+
+/** The response to `GET /flow-control`. */
+export interface Flow extends FlowLimits {
+  /** `null` if flow control is disabled. */
+  readonly policy: string | null
+  readonly backlogs: readonly FlowBacklog[]
+  /** Oldest first. */
+  readonly steps: readonly FlowStep[]
+}
+
+/** Values at the time of each step and now. Each value holds until the next. */
+export interface FlowSeries {
+  /** Unix seconds, ascending. */
+  readonly times: readonly number[]
+  /** `null`: no limit. */
+  readonly bytesPerSecond: readonly (number | null)[]
+  readonly pendingBytes: readonly number[]
+  readonly level0Files: readonly number[]
+}
+
+/** Converts the steps to series that extend to `nowMs` (Unix milliseconds). */
+export function toFlowSeries(flow: Flow, nowMs: number): FlowSeries {
+  const points = [
+    ...flow.steps.map((step) => ({ ...step, seconds: Date.parse(step.time) / 1000 })),
+    { ...flow, seconds: nowMs / 1000 },
+  ]
+  // If several steps share a millisecond, keep only the last.
+  const lasting = points.filter(
+    ({ seconds }, index) => (points[index + 1]?.seconds ?? Number.POSITIVE_INFINITY) > seconds,
+  )
+  return {
+    times: lasting.map(({ seconds }) => seconds),
+    bytesPerSecond: lasting.map(({ bytes_per_second }) => bytes_per_second),
+    pendingBytes: lasting.map(({ backlogs }) => pendingBytesOf(backlogs)),
+    level0Files: lasting.map(({ backlogs }) => level0FilesOf(backlogs)),
+  }
+}
+
+export function pendingBytesOf(backlogs: readonly FlowBacklog[]): number {
+  return backlogs.reduce((sum, { pending_compaction_bytes }) => sum + pending_compaction_bytes, 0)
+}
+
+/** Returns the maximum, because the engine stalls writes when any one LSM tree has too many L0 files. */
+export function level0FilesOf(backlogs: readonly FlowBacklog[]): number {
+  return Math.max(0, ...backlogs.map(({ level0_files }) => level0_files))
+}

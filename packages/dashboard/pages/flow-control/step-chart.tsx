@@ -1,0 +1,93 @@
+import { useEffect, useRef } from 'preact/hooks'
+import UPlot from 'uplot'
+import { formatTime } from '../ui/time-format.ts'
+
+interface StepChartProps {
+  readonly title: string
+  /** Accessible description for screen readers. */
+  readonly summary: string
+  /** Unix seconds, ascending. */
+  readonly times: readonly number[]
+  /** `null` is a gap. */
+  readonly values: readonly (number | null)[]
+  readonly formatValue: (value: number) => string
+}
+
+const heightPx = 150
+const axisWidthPx = 76
+/** Width of a date and time label. */
+const timeSpacePx = 150
+/** Tick increments that give round byte sizes. */
+const powersOfTwo = Array.from({ length: 50 }, (_, power) => 2 ** power)
+
+/** A chart whose values hold until the next one. All step charts on a page share the cursor. */
+export function StepChart({ title, summary, times, values, formatValue }: StepChartProps) {
+  const box = useRef<HTMLDivElement>(null)
+  const plot = useRef<UPlot>()
+  const format = useRef(formatValue)
+  format.current = formatValue
+  useEffect(() => {
+    const element = box.current!
+    // Colors depend on the light or dark theme, so they are read on every redraw.
+    const color = (name: string) => getComputedStyle(element.querySelector(`.step-chart-${name}`)!).color
+    const axis = {
+      stroke: () => color('text'),
+      grid: { stroke: () => color('edge'), width: 1 },
+      ticks: { show: false },
+    }
+    const width = () => Math.max(200, element.clientWidth)
+    const drawn = new UPlot(
+      {
+        width: width(),
+        height: heightPx,
+        legend: { show: false },
+        cursor: { sync: { key: 'flow-control' }, drag: { x: false, y: false } },
+        scales: { y: { range: (_plot, _min, max) => [0, max > 0 ? max * 1.1 : 1] } },
+        axes: [
+          { ...axis, space: timeSpacePx, values: (_plot, ticks) => ticks.map((tick) => formatTime(tick * 1000)) },
+          {
+            ...axis,
+            size: axisWidthPx,
+            incrs: powersOfTwo,
+            values: (_plot, ticks) => ticks.map((tick) => format.current(tick)),
+          },
+        ],
+        series: [
+          {},
+          {
+            stroke: () => color('line'),
+            width: 1.5,
+            points: { show: false },
+            ...(UPlot.paths.stepped && { paths: UPlot.paths.stepped({ align: 1 }) }),
+          },
+        ],
+      },
+      [[], []],
+      element,
+    )
+    plot.current = drawn
+    const resized = new ResizeObserver(() => drawn.setSize({ width: width(), height: heightPx }))
+    resized.observe(element)
+    const scheme = matchMedia('(prefers-color-scheme: dark)')
+    const redraw = () => drawn.redraw(false)
+    scheme.addEventListener('change', redraw)
+    return () => {
+      resized.disconnect()
+      scheme.removeEventListener('change', redraw)
+      drawn.destroy()
+    }
+  }, [])
+  useEffect(() => {
+    plot.current?.setData([[...times], [...values]])
+  }, [times, values])
+  return (
+    <figure class="step-chart">
+      <figcaption>{title}</figcaption>
+      <div ref={box} role="img" aria-label={`${title}. ${summary}`}>
+        <span class="step-chart-line" />
+        <span class="step-chart-text" />
+        <span class="step-chart-edge" />
+      </div>
+    </figure>
+  )
+}

@@ -1,0 +1,14 @@
+import type { Tick } from './heatmap-ticks.ts'
+
+/** Axis labels of the heatmap. Hidden from screen readers, which get the text summary. */
+export function Axis({ ticks, side }: { readonly ticks: readonly Tick[]; readonly side: 'left' | 'bottom' }) {
+  return (
+    <div class={`heatmap-axis heatmap-${side}`} aria-hidden="true">
+      {ticks.map(({ at, text }) => (
+        <span key={at} class="heatmap-tick" title={text} style={{ [side === 'left' ? 'top' : 'left']: `${at * 100}%` }}>
+          {text}
+        </span>
+      ))}
+    </div>
+  )
+}

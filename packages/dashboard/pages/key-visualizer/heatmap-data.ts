@@ -1,0 +1,35 @@
+import { useEffect, useState } from 'preact/hooks'
+import { type Polled, readJson } from '../data/polled.ts'
+import { type HeatmapModel, type HeatmapResponse, toHeatmapModel } from './heatmap-model.ts'
+import { type HeatmapView, heatmapPath } from './heatmap-view.ts'
+
+/** A new column is added once per minute. */
+const pollIntervalMs = 30_000
+
+/** Polls the heatmap for a view. The previous heatmap stays visible while the next one loads. */
+export function useHeatmap(view: HeatmapView): Polled<HeatmapModel> {
+  const [polled, setPolled] = useState<Polled<HeatmapModel>>({ value: undefined, at: undefined, error: undefined })
+  const { span, time, startKey, endKey, type } = view
+  // `view` is a new object on every render; the dependency list has the parts that matter.
+  useEffect(() => {
+    const end = new AbortController()
+    const poll = async () => {
+      try {
+        const response = await readJson<HeatmapResponse>(heatmapPath(view, Date.now()), end.signal)
+        if (end.signal.aborted) return
+        setPolled({ value: toHeatmapModel(response), at: Date.now(), error: undefined })
+      } catch (error) {
+        if (end.signal.aborted) return
+        setPolled((before) => ({ ...before, error: error instanceof Error ? error.message : String(error) }))
+      }
+    }
+    void poll()
+    // A fixed time range does not change, so it is not polled.
+    const timer = time === undefined ? setInterval(() => document.hidden || void poll(), pollIntervalMs) : undefined
+    return () => {
+      end.abort()
+      clearInterval(timer)
+    }
+  }, [span, time?.fromMs, time?.toMs, startKey, endKey, type])
+  return polled
+}

@@ -1,0 +1,143 @@
+import { bucketAt, type HeatmapModel } from './heatmap-model.ts'
+
+/**
+ * RGB color stops from no traffic to peak traffic. Lightness increases monotonically, so they are distinguishable
+ * without color vision.
+ */
+export const palettes = {
+  fire: {
+    title: 'Fire',
+    stops: [
+      [9, 8, 18],
+      [58, 18, 92],
+      [142, 32, 98],
+      [216, 72, 50],
+      [248, 156, 28],
+      [255, 243, 166],
+    ],
+  },
+  sea: {
+    title: 'Sea (colorblind-friendly)',
+    stops: [
+      [8, 12, 28],
+      [24, 44, 104],
+      [20, 98, 140],
+      [30, 156, 140],
+      [126, 208, 92],
+      [250, 248, 160],
+    ],
+  },
+} as const
+
+export type PaletteName = keyof typeof palettes
+
+/** Color 0 is transparent and means no data. Color 1 means no traffic. */
+const maxColorIndex = 255
+/** The logarithmic scale spans this many doublings. Traffic below 1/4096 of the peak gets the darkest shade. */
+const doublingCount = 12
+
+/** Returns a palette's colors as little-endian RGBA pixels. Browsers only run on little-endian machines. */
+export function paletteColors(name: PaletteName): Uint32Array {
+  const { stops } = palettes[name]
+  return Uint32Array.from({ length: maxColorIndex + 1 }, (_, color) => {
+    if (color === 0) return 0
+    const position = ((color - 1) / (maxColorIndex - 1)) * (stops.length - 1)
+    const stop = Math.min(Math.floor(position), stops.length - 2)
+    const [red, green, blue] = [0, 1, 2].map((part) => {
+      const [from, to] = [stops[stop]![part]!, stops[stop + 1]![part]!]
+      return Math.round(from + (to - from) * (position - stop))
+    })
+    return ((255 << 24) | (blue! << 16) | (green! << 8) | red!) >>> 0
+  })
+}
+
+/** Level of no traffic, below all others except {@link unknown}. */
+const none = -1e9
+/** Level of a time without data. */
+const unknown = Number.NEGATIVE_INFINITY
+
+/** Returns a rate's position on the logarithmic scale: log2 of its ratio to the peak rate, so at most 0. */
+export function levelOf(rate: number, maxRate: number): number {
+  return rate <= 0 || maxRate <= 0 ? none : Math.log2(rate / maxRate)
+}
+
+/**
+ * Returns the color index of a level. Monotonic in traffic.
+ * @param brightness at 0, only the peak gets the lightest color; each step halves that threshold
+ */
+export function colorIndex(level: number, brightness: number): number {
+  if (level <= none) return level === unknown ? 0 : 1
+  const position = 1 + (level + brightness) / doublingCount
+  // Any nonzero traffic is distinguishable from none.
+  return Math.max(2, Math.min(maxColorIndex, Math.round(1 + position * (maxColorIndex - 1))))
+}
+
+/** In pixels. */
+export interface ImageSize {
+  readonly width: number
+  readonly height: number
+}
+
+/**
+ * Returns the level of each heatmap pixel in row-major order. The time axis is linear regardless of column widths, and
+ * all rows have the same height. A pixel that covers several cells takes their maximum, so that no hotspot is lost.
+ */
+export function pixelLevels(
+  model: Pick<HeatmapModel, 'times' | 'columns' | 'rowSums' | 'maxRate'>,
+  { width, height }: ImageSize,
+): Float32Array {
+  const lines = columnLevels(model, height)
+  const columnCount = model.columns.length
+  const spans = Array.from({ length: width }, (_, x) => columnsAt(model.times, x / width, (x + 1) / width))
+  const [firsts, lasts] = [0, 1].map((side) => Int32Array.from(spans, (span) => span[side]!))
+  const levels = new Float32Array(width * height)
+  for (let y = 0; y < height; y++) {
+    const line = y * columnCount
+    for (let x = 0; x < width; x++) {
+      let level = unknown
+      for (let column = firsts![x]!; column <= lasts![x]!; column++) {
+        if (lines[line + column]! > level) level = lines[line + column]!
+      }
+      levels[y * width + x] = level
+    }
+  }
+  return levels
+}
+
+/** Maps each pixel's level to its color. Times without data are transparent. */
+export function colorize(
+  levels: Float32Array,
+  { palette, brightness }: { readonly palette: PaletteName; readonly brightness: number },
+): Uint32Array<ArrayBuffer> {
+  const table = paletteColors(palette)
+  const pixels = new Uint32Array(levels.length)
+  for (let at = 0; at < levels.length; at++) pixels[at] = table[colorIndex(levels[at]!, brightness)]!
+  return pixels
+}
+
+/** Returns the level of each column in each pixel row: the maximum of the key ranges that the pixel row covers. */
+function columnLevels(
+  { columns, rowSums, maxRate }: Pick<HeatmapModel, 'columns' | 'rowSums' | 'maxRate'>,
+  height: number,
+): Float32Array {
+  const rows = Int32Array.from({ length: height + 1 }, (_, y) => Math.floor((y * rowSums.length) / height))
+  const lines = new Float32Array(height * columns.length).fill(unknown)
+  columns.forEach((column, index) => {
+    if (column === undefined) return
+    for (let y = 0; y < height; y++) {
+      let row = rows[y]!
+      let max = column[row]!
+      while (++row < rows[y + 1]!) if (column[row]! > max) max = column[row]!
+      lines[y * columns.length + index] = levelOf(max, maxRate)
+    }
+  })
+  return lines
+}
+
+/** Returns the first and last column of an interval of the time axis. `from` and `to` are fractions from 0 to 1. */
+function columnsAt(times: readonly number[], from: number, to: number): readonly [number, number] {
+  const [start, end] = [times[0]!, times.at(-1)!]
+  const first = bucketAt(times, start + from * (end - start))
+  // A column that starts exactly at the end of the interval is excluded.
+  return [first, Math.max(first, bucketAt(times, start + to * (end - start) - 1))]
+}

@@ -1,0 +1,91 @@
+/** A region boundary key, decoded for display. */
+export interface RegionKey {
+  /** The keyspace, in clusters with API V2. */
+  readonly keyspace: number | undefined
+  /** `raw` and `txn` are only known in clusters with API V2. */
+  readonly mode: 'raw' | 'txn' | undefined
+  /** The user key as text, or as `0x` plus hex if it is not printable. */
+  readonly text: string
+}
+
+/** Length of a memcomparable group: 8 bytes plus a marker that encodes the number of padding bytes. */
+const groupBytes = 9
+
+/**
+ * Decodes a region boundary. Most clusters use TiKV's memcomparable format, and with API V2 the key starts with the
+ * mode and keyspace. API V1 raw keys are not encoded.
+ */
+export function regionKey(hex: string): RegionKey {
+  const stored = Uint8Array.from(hex.match(/../g) ?? [], (digits) => Number.parseInt(digits, 16))
+  const decoded = decodeGroups(stored)
+  const key = decoded ?? stored
+  // An API V1 user key may start with the same letter, but is not followed by a zero byte as keyspace IDs below 65,536
+  // are.
+  const isV2 = decoded !== undefined && key.length >= 4 && (key[0] === 0x72 || key[0] === 0x78) && key[1] === 0
+  if (!isV2) return { keyspace: undefined, mode: undefined, text: formatKey(key) }
+  return { keyspace: (key[2]! << 8) | key[3]!, mode: key[0] === 0x72 ? 'raw' : 'txn', text: formatKey(key.subarray(4)) }
+}
+
+/** Formats a boundary on one line, such as `users/17` or `keyspace 3: users/17`. */
+export function formatBoundary(hex: string, isEnd = false): string {
+  if (hex === '') return isEnd ? 'the last key' : 'the first key'
+  const { keyspace, text } = regionKey(hex)
+  return keyspace === undefined ? text : `keyspace ${keyspace}: ${text || 'its first key'}`
+}
+
+/**
+ * Returns `undefined` if the bytes are not encoded. The end of a long key may be missing, because the heatmap truncates
+ * keys.
+ */
+function decodeGroups(stored: Uint8Array): Uint8Array | undefined {
+  if (stored.length === 0 || stored.length % groupBytes !== 0) return undefined
+  const key: number[] = []
+  for (let at = 0; at < stored.length; at += groupBytes) {
+    const paddingCount = 0xff - stored[at + groupBytes - 1]!
+    const isLast = at + groupBytes === stored.length
+    if (paddingCount > 8 || (paddingCount > 0 && !isLast)) return undefined
+    const group = stored.subarray(at, at + groupBytes - 1)
+    if (group.subarray(8 - paddingCount).some((byte) => byte !== 0)) return undefined
+    key.push(...group.subarray(0, 8 - paddingCount))
+  }
+  return Uint8Array.from(key)
+}
+
+function formatKey(key: Uint8Array): string {
+  try {
+    const text = new TextDecoder('utf-8', { fatal: true }).decode(key)
+    if (!/\p{C}/u.test(text)) return text
+  } catch {
+    // Not valid UTF-8.
+  }
+  return `0x${Array.from(key, (byte) => byte.toString(16).padStart(2, '0')).join('')}`
+}
+
+/** Rows whose keys share a prefix. */
+export interface KeyGroup {
+  readonly label: string
+  readonly startRow: number
+  /** Exclusive. */
+  readonly endRow: number
+}
+
+/**
+ * Groups rows by the key segment before a separator, such as `users` in `users/17`. If all rows share that segment, the
+ * next one is included, and so on.
+ * @param texts the start key of each row
+ */
+export function keyGroups(texts: readonly string[], separator: string): KeyGroup[] {
+  const parts = texts.map((text) => text.split(separator))
+  const maxDepth = Math.max(...parts.map(({ length }) => length))
+  for (let depth = 1; ; depth++) {
+    const groups: KeyGroup[] = []
+    parts.forEach((list, row) => {
+      const label = list.slice(0, depth).join(separator)
+      const last = groups.at(-1)
+      if (last?.label === label) groups[groups.length - 1] = { ...last, endRow: row + 1 }
+      else groups.push({ label, startRow: row, endRow: row + 1 })
+    })
+    // The first row starts at the empty key, so its group does not count.
+    if (groups.length > 2 || depth >= maxDepth) return groups
+  }
+}

@@ -1,0 +1,54 @@
+import { fromHex, toEscapedText } from '@stratakv/core'
+import type { formats } from './keys-view.ts'
+
+/** A value, possibly truncated, as sent by the node. */
+export interface StoredValue {
+  /** The value or its first bytes, in hex. */
+  readonly start: string
+  /** Size of the whole value. */
+  readonly byte_count: number
+}
+
+const newline = 0x0a
+const hexLineBytes = 16
+
+/** Formats a value for display. Text keeps its line breaks, and binary bytes are escaped. */
+export function formatValue({ start, byte_count }: StoredValue, format: keyof typeof formats): string {
+  const bytes = fromHex(start)
+  if (format === 'hex') return hexLines(bytes)
+  if (format === 'text') return textLines(bytes)
+  if (bytes.length < byte_count) return `${textLines(bytes)}\n(truncated, so it cannot be parsed as JSON)`
+  try {
+    return JSON.stringify(JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes)), undefined, 2)
+  } catch {
+    return `${textLines(bytes)}\n(not valid JSON)`
+  }
+}
+
+/** Formats the start of a value on one line. */
+export function formatPreview({ start, byte_count }: StoredValue): string {
+  const bytes = fromHex(start)
+  return `${toEscapedText(bytes)}${bytes.length < byte_count ? '…' : ''}`
+}
+
+function textLines(bytes: Uint8Array): string {
+  const lines: string[] = []
+  let from = 0
+  for (let at = bytes.indexOf(newline); at >= 0; at = bytes.indexOf(newline, from)) {
+    lines.push(toEscapedText(bytes.subarray(from, at)))
+    from = at + 1
+  }
+  return [...lines, toEscapedText(bytes.subarray(from))].join('\n')
+}
+
+/** Formats a hex dump: each line has the offset, 16 bytes, and their ASCII characters. */
+function hexLines(bytes: Uint8Array): string {
+  const lines: string[] = []
+  for (let at = 0; at < bytes.length; at += hexLineBytes) {
+    const part = bytes.subarray(at, at + hexLineBytes)
+    const digits = Array.from(part, (byte) => byte.toString(16).padStart(2, '0')).join(' ')
+    const text = Array.from(part, (byte) => (byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : '.')).join('')
+    lines.push(`${at.toString(16).padStart(6, '0')}  ${digits.padEnd(hexLineBytes * 3 - 1)}  ${text}`)
+  }
+  return lines.join('\n')
+}

@@ -1,0 +1,64 @@
+import type { TimeRange } from './profile-view.ts'
+import type { StoredProfile } from './stored-profile.ts'
+
+/** A store's load during one short time range. */
+export interface UtilizationBar extends TimeRange {
+  /** Event loop utilization from 0 to 1. Undefined for hourly aggregates. */
+  readonly busy: number | undefined
+  /** 99th percentile of the event loop delay, in milliseconds. */
+  readonly delayMs: number
+  /** Why there is no profile, or `undefined` if there is one. */
+  readonly problem: string | undefined
+}
+
+/** Maximum number of bars per row. */
+const maxBars = 240
+const minuteMs = 60_000
+
+/** An event loop delay above this is noticeable to clients. */
+export const highDelayMs = 100
+
+/**
+ * Groups main-thread profiles into bars of equal width, earliest first. A bar shows its busiest profile, and times
+ * without a profile have no bar.
+ */
+export function utilizationBars(entries: readonly StoredProfile[], { fromMs, toMs }: TimeRange): UtilizationBar[] {
+  const lengths = entries.map(({ durationMs }) => durationMs).filter((durationMs) => durationMs < 60 * minuteMs)
+  // The first profile of a process is shorter than the others.
+  const intervalMs = Math.max(...lengths, 0) || minuteMs
+  const widthMs = Math.max(1, Math.ceil((toMs - fromMs) / maxBars / intervalMs)) * intervalMs
+  const bars = new Map<number, StoredProfile[]>()
+  for (const entry of entries) {
+    // An hourly aggregate is only needed where its individual profiles have been removed.
+    const isHidden =
+      entry.durationMs === 60 * minuteMs &&
+      entries.some(({ unixMs, durationMs }) => durationMs < entry.durationMs && isIn(unixMs, entry))
+    const beginMs = Math.floor(entry.unixMs / widthMs) * widthMs
+    if (isHidden || beginMs + widthMs <= fromMs || beginMs >= toMs) continue
+    const bar = bars.get(beginMs)
+    if (bar === undefined) bars.set(beginMs, [entry])
+    else bar.push(entry)
+  }
+  return Array.from(bars, ([beginMs, profiles]) => {
+    const loads = profiles.flatMap(({ load }) => load ?? [])
+    const endMs = Math.max(beginMs + widthMs, ...profiles.map(({ unixMs, durationMs }) => unixMs + durationMs))
+    return {
+      fromMs: beginMs,
+      toMs: endMs,
+      busy: loads.length === 0 ? undefined : Math.max(...loads.map(({ utilization }) => utilization)),
+      delayMs: Math.max(0, ...loads.map(({ delayP99Ms }) => delayP99Ms)),
+      problem: profiles.find(({ state }) => state !== 'finished')?.reason,
+    }
+  }).sort((left, right) => left.fromMs - right.fromMs)
+}
+
+function isIn(unixMs: number, { unixMs: beginMs, durationMs }: StoredProfile): boolean {
+  return unixMs >= beginMs && unixMs < beginMs + durationMs
+}
+
+/** Sorts bars by severity: high event loop delay, then missing profiles, then high utilization. */
+export function worstFirst<T extends UtilizationBar>(times: readonly T[]): T[] {
+  const weight = ({ busy = 0, delayMs, problem }: UtilizationBar) =>
+    (delayMs >= highDelayMs ? 2 + delayMs : 0) + (problem === undefined ? 0 : 1) + busy
+  return times.toSorted((left, right) => weight(right) - weight(left) || right.fromMs - left.fromMs)
+}

@@ -1,0 +1,90 @@
+import { formatDuration } from '../ui/time-format.ts'
+
+/** The time that a write spent in each stage, in milliseconds. */
+export interface Waits {
+  readonly latches_ms: number
+  readonly snapshot_ms: number
+  readonly read_ms: number
+  readonly flow_control_ms: number
+  readonly log_ms: number
+}
+
+/** The response to `GET /slow`. */
+export interface SlowLogResponse {
+  readonly command_threshold_ms: number
+  readonly stall_threshold_ms: number
+  readonly commands: readonly {
+    readonly unix_ms: number
+    readonly command: string
+    readonly region_id: number
+    readonly duration_ms: number
+    readonly waits: Waits | null
+  }[]
+  readonly stalls: readonly { readonly unix_ms: number; readonly duration_ms: number }[]
+}
+
+/** A slow command or an event loop stall. */
+export interface SlowLogEntry {
+  readonly kind: 'command' | 'stall'
+  /** Start time in Unix milliseconds. */
+  readonly unixMs: number
+  readonly durationMs: number
+  /** Such as `raw_put`. Empty for a stall. */
+  readonly command: string
+  readonly regionId: number | undefined
+  /** A readable breakdown of the duration. */
+  readonly reason: string
+}
+
+/** Returns all slow log entries of a store. */
+export function slowLogEntries({ commands, stalls }: SlowLogResponse): readonly SlowLogEntry[] {
+  return [
+    ...commands.map(
+      ({ unix_ms, command, region_id, duration_ms, waits }): SlowLogEntry => ({
+        kind: 'command',
+        unixMs: unix_ms,
+        durationMs: duration_ms,
+        command,
+        regionId: region_id === 0 ? undefined : region_id,
+        reason: reasonOf(command, duration_ms, waits),
+      }),
+    ),
+    ...stalls.map(
+      ({ unix_ms, duration_ms }): SlowLogEntry => ({
+        kind: 'stall',
+        unixMs: unix_ms,
+        durationMs: duration_ms,
+        command: '',
+        regionId: undefined,
+        reason: 'blocking code, or other processes using the CPU',
+      }),
+    ),
+  ]
+}
+
+const stageNames: Readonly<Record<keyof Waits, string>> = {
+  latches_ms: 'latches',
+  snapshot_ms: 'the region snapshot',
+  read_ms: 'reads',
+  flow_control_ms: 'flow control',
+  log_ms: 'Raft replication',
+}
+
+/** Stages below this fraction of the duration are omitted. */
+const minShare = 0.05
+
+/**
+ * Breaks a duration down by stage, longest first. The remainder is time spent on the CPU or waiting for it, except for
+ * pessimistic lock requests, where it is time waiting for other transactions.
+ */
+function reasonOf(command: string, durationMs: number, waits: Waits | null): string {
+  const isLocking = command === 'kv_pessimistic_lock'
+  if (waits === null) return isLocking ? 'lock waits' : 'reads, or waiting for the CPU'
+  const parts = Object.entries(stageNames).map(([part, name]) => ({ name, ms: waits[part as keyof Waits] }))
+  const waitedMs = parts.reduce((sum, { ms }) => sum + ms, 0)
+  return [...parts, { name: isLocking ? 'lock waits' : 'CPU', ms: durationMs - waitedMs }]
+    .filter(({ ms }) => ms >= durationMs * minShare)
+    .sort((one, other) => other.ms - one.ms)
+    .map(({ name, ms }) => `${formatDuration(ms)} for ${name}`)
+    .join(', ')
+}

@@ -1,0 +1,24 @@
+/** A PD operator that is in progress. */
+export interface RunningOperator {
+  readonly regionId: number
+  /** The scheduler or checker that created it, such as `balance-leader`. */
+  readonly reason: string
+  /** What changes, such as `transfer leader: store 1 to 2`. */
+  readonly change: string
+}
+
+/**
+ * Parses PD's operator format: `balance-leader {transfer leader: store 1 to 2} (kind:leader, region:4(1, 1),
+ * ...`. Returns `undefined` for any other format.
+ */
+export function parseOperator(operator: string): RunningOperator | undefined {
+  const found = /^(\S+) \{([^}]*)\} \(kind:.*?\bregion:(\d+)\(/.exec(operator)
+  return found === null ? undefined : { reason: found[1]!, change: found[2]!, regionId: Number(found[3]) }
+}
+
+/** Formats a remaining time: `40 s`, `12 min`, `3 h 5 min`. */
+export function formatRemaining(seconds: number): string {
+  if (seconds < 60) return `${seconds} s`
+  const minutes = Math.round(seconds / 60)
+  return minutes < 60 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`
+}

@@ -1,0 +1,50 @@
+/**
+ * A readers-writer lock that excludes writes during a resize. Extending a file takes two system calls, one to read the
+ * size and one to set it. A write past the new size between them would be truncated.
+ *
+ * Writes may run concurrently. A resize waits for in-flight writes, and new writes wait for the resize.
+ */
+export class ResizeLock {
+  #writeCount = 0
+  #resizing: Promise<void> | undefined
+  #whenDrained: (() => void) | undefined
+
+  async write<T>(body: () => Promise<T>): Promise<T> {
+    // Checked again after each wait, because several resizes may be waiting.
+    while (this.#resizing !== undefined) await this.#resizing
+    this.#writeCount++
+    try {
+      return await body()
+    } finally {
+      this.#writeCount--
+      if (this.#writeCount === 0) this.#whenDrained?.()
+    }
+  }
+
+  async resize<T>(body: () => Promise<T>): Promise<T> {
+    while (this.#resizing !== undefined) await this.#resizing
+    const { promise, resolve } = withResolvers()
+    this.#resizing = promise
+    try {
+      if (this.#writeCount > 0) {
+        const drained = withResolvers()
+        this.#whenDrained = drained.resolve
+        await drained.promise
+        this.#whenDrained = undefined
+      }
+      return await body()
+    } finally {
+      this.#resizing = undefined
+      resolve()
+    }
+  }
+}
+
+/** `Promise.withResolvers`, which Node 20 lacks. */
+function withResolvers(): { promise: Promise<void>; resolve: () => void } {
+  let resolve = () => {}
+  const promise = new Promise<void>((settle) => {
+    resolve = settle
+  })
+  return { promise, resolve }
+}

@@ -1,0 +1,126 @@
+import type { AdmissionRejection, Clock, Instant, MaybePromise, Timer } from '@stratakv/core'
+
+export interface WriteRateLimiterOptions {
+  /** A write is rejected instead of waiting longer than this. It keeps its latches while it waits. */
+  readonly maxWaitMs: number
+}
+
+type Verdict = 'charged' | 'deadline' | AdmissionRejection
+
+interface Waiting {
+  readonly bytes: number
+  readonly timer: Timer
+  readonly end: (verdict: Verdict) => void
+}
+
+/** Upper bound on the retry delay given to clients. By then the rate has usually changed. */
+const maxRetryAfterMs = 5_000
+
+/** Rejects a write that would have to wait for `waitMs`. */
+export function rejectionFor(waitMs: number): AdmissionRejection {
+  return { retryAfterMs: Math.min(maxRetryAfterMs, Math.ceil(waitMs)) }
+}
+
+/** Burst allowance after an idle period, as time at the current rate. Timers are no more precise than this. */
+const burstMs = 20
+
+/**
+ * A FIFO token bucket for writes. A write of any size may start while the balance is not negative. It may overdraw the
+ * balance, and the next write waits until that has recovered.
+ */
+export class WriteRateLimiter {
+  readonly #clock: Clock
+  readonly #maxWaitMs: number
+  #bytesPerSecond = Number.POSITIVE_INFINITY
+  /** The token balance in bytes. Negative when overdrawn. */
+  #creditBytes = 0
+  #creditAt: Instant
+  /** Oldest first. Writes that time out are removed immediately. */
+  readonly #queue = new Set<Waiting>()
+  #queuedBytes = 0
+  #next: Timer | undefined
+
+  constructor(deps: { readonly clock: Clock }, options: WriteRateLimiterOptions) {
+    this.#clock = deps.clock
+    this.#maxWaitMs = options.maxWaitMs
+    this.#creditAt = deps.clock.now()
+  }
+
+  get bytesPerSecond(): number {
+    return this.#bytesPerSecond
+  }
+
+  /** `Infinity`: no limit. */
+  set bytesPerSecond(rate: number) {
+    this.#refill()
+    // A deficit carries over to the new rate, but the balance is reset after an unlimited period.
+    if (this.#bytesPerSecond === Number.POSITIVE_INFINITY) this.#creditBytes = 0
+    this.#bytesPerSecond = rate
+    this.#next?.cancel()
+    this.#release()
+  }
+
+  /** How long a write arriving now would have to wait. */
+  get waitMs(): number {
+    if (this.#bytesPerSecond === Number.POSITIVE_INFINITY) return 0
+    this.#refill()
+    return Math.max(0, ((this.#queuedBytes - this.#creditBytes) / this.#bytesPerSecond) * 1000)
+  }
+
+  acquire(bytes: number, deadline: Instant): MaybePromise<Verdict> {
+    const { waitMs } = this
+    if (waitMs === 0 && this.#queue.size === 0) {
+      this.take(bytes)
+      return 'charged'
+    }
+    const now = this.#clock.now()
+    if (now + waitMs > deadline) return 'deadline'
+    const maxWaitMs = this.#maxWaitMs
+    if (waitMs > maxWaitMs) return rejectionFor(waitMs)
+    return new Promise((resolve) => {
+      const isDeadline = deadline - now <= maxWaitMs
+      const onTimeout = () => waiting.end(isDeadline ? 'deadline' : rejectionFor(this.waitMs))
+      const end = (verdict: Verdict) => {
+        this.#queue.delete(waiting)
+        this.#queuedBytes -= bytes
+        waiting.timer.cancel()
+        resolve(verdict)
+      }
+      const timer = this.#clock.after(isDeadline ? deadline - now : maxWaitMs, onTimeout)
+      const waiting: Waiting = { bytes, timer, end }
+      this.#queue.add(waiting)
+      this.#queuedBytes += bytes
+      if (this.#queue.size === 1) this.#schedule()
+    })
+  }
+
+  /** Charges bytes without waiting. A negative number refunds them. */
+  take(bytes: number): void {
+    this.#refill()
+    if (this.#bytesPerSecond < Number.POSITIVE_INFINITY) this.#creditBytes -= bytes
+  }
+
+  #refill(): void {
+    const now = this.#clock.now()
+    const refilled = (this.#bytesPerSecond * (now - this.#creditAt)) / 1000
+    this.#creditAt = now
+    if (this.#bytesPerSecond === Number.POSITIVE_INFINITY) return
+    this.#creditBytes = Math.min((this.#bytesPerSecond * burstMs) / 1000, this.#creditBytes + refilled)
+  }
+
+  #release(): void {
+    this.#next = undefined
+    this.#refill()
+    for (const waiting of this.#queue) {
+      if (this.#creditBytes < 0 && this.#bytesPerSecond < Number.POSITIVE_INFINITY) break
+      this.take(waiting.bytes)
+      waiting.end('charged')
+    }
+    if (this.#queue.size > 0) this.#schedule()
+  }
+
+  #schedule(): void {
+    const deficitMs = (-this.#creditBytes / this.#bytesPerSecond) * 1000
+    this.#next = this.#clock.after(Math.max(1, Math.ceil(deficitMs)), () => this.#release())
+  }
+}

@@ -1,0 +1,9 @@
+const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'] as const
+
+/** A number of bytes for a log line: three significant digits, e.g. `5.34 GiB`. */
+export function formatBytes(bytes: number): string {
+  let at = 0
+  let count = bytes
+  for (; count >= 1024 && at < units.length - 1; at++) count /= 1024
+  return `${Number(count.toPrecision(3))} ${units[at]}`
+}

@@ -1,0 +1,41 @@
+import type { CompactionBacklog } from '@stratakv/core'
+import type { FlowObservation } from '../flow-policy.ts'
+
+/** An event that TiKV would receive from RocksDB or the GC worker. */
+export type BacklogEvent =
+  | { readonly type: 'flush' | 'level0-compaction' | 'compaction'; readonly tree: CompactionBacklog }
+  | { readonly type: 'range-deletion-begins' | 'range-deletion-ends' }
+
+type Seen = Pick<FlowObservation, 'backlogs' | 'isDeletingRange'>
+
+/** A tree is named by the first of its column families. */
+export function treeName(tree: CompactionBacklog): string {
+  return tree.columnFamilies[0]!
+}
+
+/**
+ * Infers the events between two observations. Multiple flushes are reported as one, as are multiple compactions. A tree
+ * seen for the first time has no events.
+ */
+export function backlogEvents(before: Seen | undefined, after: Seen): BacklogEvent[] {
+  const wasDeletingRange = before?.isDeletingRange ?? false
+  const events: BacklogEvent[] = []
+  // A range deletion makes the backlog jump. Its events enclose the jump, so that the jump is not attributed to
+  // clients.
+  if (after.isDeletingRange && !wasDeletingRange) events.push({ type: 'range-deletion-begins' })
+  for (const tree of after.backlogs) {
+    const old = before?.backlogs.find((other) => treeName(other) === treeName(tree))
+    if (old !== undefined) events.push(...treeEvents(old, tree))
+  }
+  if (wasDeletingRange && !after.isDeletingRange) events.push({ type: 'range-deletion-ends' })
+  return events
+}
+
+function* treeEvents(before: CompactionBacklog, tree: CompactionBacklog): Generator<BacklogEvent> {
+  // A compaction can hide the new file at level 0, but then there is still one memtable less.
+  if (tree.level0Files > before.level0Files || tree.waitingMemtables < before.waitingMemtables) {
+    yield { type: 'flush', tree }
+  }
+  if (tree.level0Files < before.level0Files) yield { type: 'level0-compaction', tree }
+  if (tree.pendingCompactionBytes !== before.pendingCompactionBytes) yield { type: 'compaction', tree }
+}

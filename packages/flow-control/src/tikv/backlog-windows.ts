@@ -1,0 +1,43 @@
+import type { Instant } from '@stratakv/core'
+import { Smoother, type SmootherOptions } from './smoother.ts'
+
+/** Recent samples of one backlog metric, per tree. */
+export class BacklogWindows {
+  readonly #options: SmootherOptions
+  readonly #windows = new Map<string, Smoother>()
+  /** Trees whose backlog is no longer left over from before a restart. */
+  readonly #started = new Set<string>()
+
+  constructor(options: SmootherOptions) {
+    this.#options = options
+  }
+
+  of(tree: string): Smoother {
+    const window = this.#windows.get(tree) ?? new Smoother(this.#options)
+    this.#windows.set(tree, window)
+    return window
+  }
+
+  /**
+   * False until the tree has been below the threshold once, or its backlog is growing. After a restart the backlog can
+   * be high before any client has written, and a limit based on the measured write rate would be tiny.
+   */
+  hasStarted(tree: string, threshold: number, now: Instant): boolean {
+    if (this.#started.has(tree)) return true
+    const window = this.of(tree)
+    const hasStarted = window.recent < threshold || window.trend(now) === 'increasing'
+    if (hasStarted) this.#started.add(tree)
+    return hasStarted
+  }
+
+  /** True if no other tree has a higher value of this metric. */
+  isWorst(tree: string): boolean {
+    const { recent } = this.of(tree)
+    return [...this.#windows.values()].every((other) => other.recent <= recent)
+  }
+
+  /** Discards all samples. */
+  clear(): void {
+    this.#windows.clear()
+  }
+}

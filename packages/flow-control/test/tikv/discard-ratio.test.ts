@@ -1,0 +1,117 @@
+import { GiB, MiB } from '@stratakv/core'
+import { tikvPolicy } from '@stratakv/flow-control'
+import { describe, expect, it } from 'vitest'
+import { actions, ObservedEngine } from '../support/observed-engine.ts'
+
+/** Observes each value of pending bytes in order, and returns the last decision. */
+function pend(engine: ObservedEngine, ...counts: readonly number[]) {
+  return counts.map((pendingCompactionBytes) => engine.setBacklog({ pendingCompactionBytes })).at(-1)!
+}
+
+describe('the discard ratio of tikv-6.1', () => {
+  it('follows the average of pending bytes', () => {
+    const engine = new ObservedEngine(tikvPolicy())
+    // Left over from before the start.
+    expect(pend(engine, GiB(1000)).limits.discardRatio).toBe(0)
+    // Below the limit for the first time, but the average is not.
+    expect(pend(engine, GiB(100))).toEqual({
+      limits: { bytesPerSecond: Number.POSITIVE_INFINITY, discardRatio: 0.01 },
+      steps: [
+        {
+          action: 'discard_more',
+          cause: 'pending compaction bytes average 316 GiB, soft limit 192 GiB',
+          cf: 'default',
+        },
+      ],
+    })
+    expect(pend(engine, GiB(1000)).limits.discardRatio).toBeCloseTo(0.217, 3)
+    const { limits, steps } = pend(engine, GiB(1))
+    expect(limits.discardRatio).toBe(0)
+    expect(steps).toMatchObject([{ action: 'discard_none' }])
+  })
+
+  it('goes two fifths of the way to its target at each compaction', () => {
+    const limits = { softPendingCompactionBytesLimit: GiB(1), hardPendingCompactionBytesLimit: GiB(16) }
+    const engine = new ObservedEngine(tikvPolicy(limits))
+    pend(engine, MiB(1))
+    // The first record is old by then, and is replaced by the third.
+    engine.wait(400_000)
+    const shares = [0, 1, 2, 3].map((more) => pend(engine, GiB(4) + more).limits.discardRatio)
+    for (const [at, share] of [0, 0.01, 0.206, 0.3236].entries()) expect(shares[at]).toBeCloseTo(share, 4)
+  })
+
+  it('does not count what the deletion of a large table leaves behind', () => {
+    const engine = new ObservedEngine(tikvPolicy())
+    pend(engine, GiB(1000), GiB(100), GiB(1000), GiB(1))
+    expect(actions(engine.deleteRange(true))).toEqual([])
+    expect(pend(engine, GiB(2), GiB(10_000_000)).limits.discardRatio).toBe(0)
+    // Bug of TiKV 6.1: it checks only the current value, which is low. The average is still above the soft limit.
+    const end = engine.deleteRange(false, { pendingCompactionBytes: GiB(100) })
+    expect(end.limits.discardRatio).toBe(0)
+    expect(end.steps).toEqual([
+      {
+        action: 'pending_bytes_jump',
+        cause: 'ignoring 100 GiB of pending compaction bytes after a range deletion',
+        cf: 'default',
+      },
+    ])
+    expect(pend(engine, GiB(101)).limits.discardRatio).toBe(0)
+    // Now the average is low too, and everything counts again.
+    expect(pend(engine, MiB(1)).limits.discardRatio).toBe(0)
+    expect(pend(engine, GiB(1_000_000_000)).limits.discardRatio).toBe(0.01)
+  })
+
+  it('counts again after a range deletion that began without a backlog', () => {
+    const engine = new ObservedEngine(tikvPolicy())
+    engine.deleteRange(true)
+    pend(engine, GiB(10), GiB(500), GiB(600))
+    expect(actions(engine.deleteRange(false))).toEqual(['pending_bytes_jump'])
+    // Bug of TiKV 6.1: it waits until the average is 0 again.
+    expect(pend(engine, GiB(50), GiB(20)).limits.discardRatio).toBe(0)
+    expect(pend(engine, GiB(5000), GiB(5001), GiB(5002)).limits.discardRatio).toBeGreaterThan(0)
+  })
+
+  it('survives pending bytes of 0', () => {
+    const engine = new ObservedEngine(tikvPolicy())
+    pend(engine, 1, 0)
+    expect(pend(engine, GiB(1e10), GiB(1e10) * 2, GiB(1e10)).limits.discardRatio).toBeGreaterThan(0)
+  })
+
+  it('survives a range deletion exactly at the soft limit', () => {
+    const soft = 2 ** 30
+    const engine = new ObservedEngine(tikvPolicy({ softPendingCompactionBytesLimit: soft }))
+    pend(engine, soft)
+    engine.deleteRange(true)
+    expect(actions(engine.deleteRange(false))).toEqual(['pending_bytes_jump'])
+  })
+
+  it('is 1 at most, and soon, if both limits are the same', () => {
+    const limit = GiB(1)
+    const policy = tikvPolicy({ softPendingCompactionBytesLimit: limit, hardPendingCompactionBytesLimit: limit })
+    const engine = new ObservedEngine(policy)
+    pend(engine, 1)
+    const shares = Array.from({ length: 60 }, (_, at) => pend(engine, limit * 1000 + at).limits.discardRatio)
+    expect(Math.max(...shares)).toBeLessThanOrEqual(1)
+    expect(shares.at(-1)).toBeCloseTo(1)
+  })
+
+  it('is determined by the tree with the largest backlog', () => {
+    const engine = new ObservedEngine(tikvPolicy(), 'default', 'write')
+    pend(engine, GiB(100), GiB(900), GiB(901))
+    const before = pend(engine, GiB(902), GiB(903), GiB(904), GiB(905), GiB(906)).limits.discardRatio
+    expect(before).toBeGreaterThan(0)
+    expect(engine.setBacklog({ pendingCompactionBytes: 5 }, 'write')).toMatchObject({
+      limits: { discardRatio: before },
+      steps: [],
+    })
+  })
+
+  it('ends when the engine is idle without a backlog', () => {
+    const engine = new ObservedEngine(tikvPolicy())
+    pend(engine, GiB(1), ...Array.from({ length: 100 }, (_, at) => GiB(900) + at))
+    expect(pend(engine, 0).limits.discardRatio).toBeGreaterThan(0)
+    expect(engine.wait(9_999).limits.discardRatio).toBeGreaterThan(0)
+    expect(engine.wait(1)).toMatchObject({ limits: { discardRatio: 0 }, steps: [{ action: 'discard_none' }] })
+    expect(pend(engine, GiB(1)).steps).toEqual([])
+  })
+})

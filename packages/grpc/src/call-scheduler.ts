@@ -1,0 +1,56 @@
+/** A unary call whose request is complete. */
+export interface WaitingCall {
+  /** False once the client has canceled the call. */
+  readonly isActive: boolean
+  /** Runs the handler. Must not throw. */
+  run(): void
+}
+
+/** Maximum number of calls run per event loop iteration. This many take several milliseconds. */
+const maxCallsPerIteration = 64
+
+/**
+ * Runs unary handlers, a limited number per event loop iteration. Further calls wait until the server has read its
+ * pending input, and are dropped if their clients have canceled them by then.
+ *
+ * Without this, an overloaded server might never recover: clients time out and retry, and the server would work through
+ * the abandoned calls first, reaching the new ones only after those had timed out too.
+ *
+ * The queue needs no limit of its own, because both the number of connections and the calls per connection are limited.
+ */
+export class CallScheduler {
+  readonly #schedule: (run: () => void) => void
+  #waiting: WaitingCall[] = []
+  /** Calls run in the current iteration. */
+  #runCount = 0
+
+  /** @param schedule calls `run` in the next iteration, after pending input has been read */
+  constructor(schedule: (run: () => void) => void) {
+    this.#schedule = schedule
+  }
+
+  /** Runs the call now or later. Calls run in the order of `add`. */
+  add(call: WaitingCall): void {
+    if (this.#runCount === 0) this.#schedule(this.#next)
+    if (this.#runCount < maxCallsPerIteration && this.#waiting.length === 0) {
+      this.#runCount++
+      call.run()
+    } else {
+      this.#waiting.push(call)
+    }
+  }
+
+  readonly #next = (): void => {
+    this.#runCount = 0
+    if (this.#waiting.length === 0) return
+    let doneCount = 0
+    while (doneCount < this.#waiting.length && this.#runCount < maxCallsPerIteration) {
+      const call = this.#waiting[doneCount++]!
+      if (!call.isActive) continue
+      this.#runCount++
+      call.run()
+    }
+    this.#waiting = this.#waiting.slice(doneCount)
+    if (this.#runCount > 0) this.#schedule(this.#next)
+  }
+}

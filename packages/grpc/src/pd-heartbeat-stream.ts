@@ -1,0 +1,158 @@
+import {
+  type Clock,
+  ClosedError,
+  type Instant,
+  type RegionHeartbeat,
+  type RegionOperator,
+  type Rpc,
+  type RpcCallStream,
+  type Timer,
+} from '@stratakv/core'
+import { operatorFromMessage, pdMethods, peerToMessage, regionToMessage } from '@stratakv/proto'
+import { RegionHeartbeatRequest, type RegionHeartbeatResponse, RequestHeader } from '@stratakv/proto/pdpb'
+import type { PdLeader, PdMembers } from './pd-members.ts'
+
+interface OpenStream {
+  readonly call: RpcCallStream<RegionHeartbeatRequest, RegionHeartbeatResponse>
+  readonly leader: PdLeader
+  /** Set while the transport's buffer is full. Settles when it has drained or the stream has ended. */
+  full: Promise<void> | undefined
+  release: () => void
+}
+
+export interface PdHeartbeatStreamDeps {
+  readonly rpc: Rpc
+  readonly clock: Clock
+  readonly members: PdMembers
+}
+
+/** A store's callbacks for the heartbeat stream. None is called after `close`. */
+export interface PdHeartbeatListener {
+  /** Receives each operator step from PD. */
+  onOperator(operator: RegionOperator): void
+  /**
+   * The stream was lost and PD has a leader again. It may be a new leader that does not know the region leaders yet.
+   */
+  onRenewed(): void
+}
+
+/** Minimum time between `onRenewed` calls, and between attempts to find a leader for them. */
+const renewMs = 250
+const maxRenewMs = 2000
+
+/**
+ * Sends region heartbeats over one stream. PD does not acknowledge them, so a heartbeat is complete once it is sent. A
+ * heartbeat that is lost with its stream is superseded by the region's next one.
+ */
+export class PdHeartbeatStream {
+  readonly #rpc: Rpc
+  readonly #clock: Clock
+  readonly #members: PdMembers
+  readonly #listener: PdHeartbeatListener | undefined
+  readonly #unsubscribe: () => void
+  #stream: OpenStream | undefined
+  #renewal: Timer | undefined
+  #renewWaitMs = renewMs
+  #openedAt: Instant = 0
+  #isClosed = false
+
+  /** @param listener omitted by callers that only send heartbeats */
+  constructor({ rpc, clock, members }: PdHeartbeatStreamDeps, listener?: PdHeartbeatListener) {
+    this.#rpc = rpc
+    this.#clock = clock
+    this.#members = members
+    this.#listener = listener
+    this.#unsubscribe = members.onLeaderChange((leader) => {
+      // A partitioned or paused leader may keep its stream open for a long time, and would swallow the heartbeats.
+      if (this.#stream !== undefined && this.#stream.leader !== leader) this.#stream.call.cancel()
+    })
+  }
+
+  /** Resolves when the transport has accepted the heartbeat. @throws RpcStatusError UNAVAILABLE, ClosedError */
+  async send(heartbeat: RegionHeartbeat): Promise<void> {
+    const leader = await this.#members.leader()
+    if (this.#isClosed) throw new ClosedError('PD client')
+    const stream = this.#stream ?? this.#open(leader)
+    if (stream.full !== undefined) await stream.full
+    if (this.#isClosed) throw new ClosedError('PD client')
+    if (!stream.call.write(toMessage(heartbeat, stream.leader))) {
+      stream.full ??= new Promise((resolve) => {
+        stream.release = resolve
+      })
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#unsubscribe()
+    this.#renewal?.cancel()
+    this.#stream?.call.cancel()
+  }
+
+  #open(leader: PdLeader): OpenStream {
+    const call = this.#rpc.stream(leader.address, pdMethods.regionHeartbeat, { skipBackoff: true })
+    const stream: OpenStream = { call, leader, full: undefined, release: () => {} }
+    const drained = () => {
+      stream.full = undefined
+      stream.release()
+    }
+    call.onMessage((message) => {
+      // An error response names a region but has no operator. It can be ignored, because newer heartbeats follow
+      // anyway.
+      const operator = this.#isClosed || message.header?.error !== undefined ? undefined : operatorFromMessage(message)
+      if (operator !== undefined) this.#listener?.onOperator(operator)
+    })
+    call.onDrain(drained)
+    call.onEnd(() => {
+      if (this.#stream === stream) this.#stream = undefined
+      this.#members.invalidateLeader(leader)
+      drained()
+      this.#renewLater()
+    })
+    this.#stream = stream
+    this.#openedAt = this.#clock.now()
+    return stream
+  }
+
+  /**
+   * Notifies the listener when PD has a leader again. Otherwise PD would not know the leaders of idle regions, and
+   * could send this store no operators, until their next regular heartbeats.
+   */
+  #renewLater(): void {
+    if (this.#listener === undefined || this.#isClosed || this.#renewal !== undefined) return
+    // Back off if PD keeps closing the stream, for example because the cluster is not bootstrapped.
+    const wasStable = this.#clock.now() - this.#openedAt >= maxRenewMs
+    this.#renewWaitMs = wasStable ? renewMs : Math.min(maxRenewMs, this.#renewWaitMs * 2)
+    this.#renewal = this.#clock.after(this.#renewWaitMs, async () => {
+      let hasLeader = true
+      try {
+        await this.#members.leader()
+      } catch {
+        // No leader yet. A long outage is reported by the regular heartbeats.
+        hasLeader = false
+      }
+      this.#renewal = undefined
+      if (this.#isClosed) return
+      if (hasLeader) this.#listener?.onRenewed()
+      else this.#renewLater()
+    })
+  }
+}
+
+function toMessage(heartbeat: RegionHeartbeat, leader: PdLeader): RegionHeartbeatRequest {
+  return RegionHeartbeatRequest.create({
+    header: RequestHeader.create({ clusterId: leader.clusterId }),
+    region: regionToMessage(heartbeat.region),
+    leader: peerToMessage(heartbeat.leader),
+    term: heartbeat.term,
+    bytesWritten: heartbeat.bytesWritten,
+    keysWritten: heartbeat.keysWritten,
+    bytesRead: heartbeat.bytesRead,
+    keysRead: heartbeat.keysRead,
+    interval: { startTimestamp: heartbeat.intervalStart ?? 0, endTimestamp: heartbeat.intervalEnd ?? 0 },
+    approximateSize: heartbeat.approximateSizeBytes,
+    approximateKeys: heartbeat.approximateKeyCount,
+    downPeers: (heartbeat.downPeers ?? []).map(({ peer, downSeconds }) => ({ peer: peerToMessage(peer), downSeconds })),
+    pendingPeers: (heartbeat.pendingPeers ?? []).map(peerToMessage),
+  })
+}

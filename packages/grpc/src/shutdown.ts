@@ -1,0 +1,19 @@
+import type { Http2Session } from 'node:http2'
+
+/**
+ * The error message of calls that fail because their server is shutting down. Other stores match on it, so it must not
+ * change.
+ */
+export const shutdownMessage = 'the server shuts down'
+
+const leaving = new WeakSet<Http2Session>()
+
+/** Records whether the server has sent GOAWAY, for {@link closeReason}. */
+export function watchShutdown(session: Http2Session): void {
+  session.once('goaway', () => leaving.add(session))
+}
+
+/** Returns the error message for the calls of a session that closed without an error. */
+export function closeReason(session: Http2Session): string {
+  return leaving.has(session) ? shutdownMessage : 'connection lost'
+}

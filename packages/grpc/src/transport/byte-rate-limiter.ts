@@ -1,0 +1,28 @@
+import type { Clock, Instant } from '@stratakv/core'
+
+/** Shorter waits are skipped, so that a small burst passes immediately. */
+const burstMs = 50
+
+/** A rate limiter shared by all callers. Each caller waits until the previously granted bytes have been consumed. */
+export class ByteRateLimiter {
+  readonly #clock: Clock
+  readonly #bytesPerSecond: number
+  /** When the bytes granted so far will be used up. */
+  #nextFreeAt: Instant = Number.NEGATIVE_INFINITY
+
+  /** @param bytesPerSecond 0: no limit */
+  constructor(clock: Clock, bytesPerSecond: number) {
+    this.#clock = clock
+    this.#bytesPerSecond = bytesPerSecond
+  }
+
+  /** Resolves when the caller may send `byteCount` bytes. */
+  async take(byteCount: number): Promise<void> {
+    if (this.#bytesPerSecond === 0) return
+    const now = this.#clock.now()
+    const startsAt = Math.max(now, this.#nextFreeAt)
+    this.#nextFreeAt = startsAt + (byteCount / this.#bytesPerSecond) * 1000
+    const waitMs = startsAt - now
+    if (waitMs > burstMs) await new Promise<void>((resolve) => this.#clock.after(waitMs, resolve))
+  }
+}

@@ -1,0 +1,37 @@
+import { simulatedClock } from '@stratakv/testkit'
+import { describe, expect, it } from 'vitest'
+import { ByteRateLimiter } from '../src/transport/byte-rate-limiter.ts'
+
+describe('ByteRateLimiter', () => {
+  it('enforces the rate across all callers', async () => {
+    const clock = simulatedClock()
+    const rate = new ByteRateLimiter(clock, 1000)
+    const takenAt: number[] = []
+    const take = async () => {
+      for (let part = 0; part < 5; part++) {
+        await rate.take(100)
+        takenAt.push(clock.now())
+      }
+    }
+    await clock.settle(Promise.all([take(), take()]), 10_000)
+    expect(takenAt).toHaveLength(10)
+    // The first caller passes immediately, and each of the others when the previous bytes are consumed.
+    expect(takenAt).toEqual([0, 100, 200, 300, 400, 500, 600, 700, 800, 900])
+  })
+
+  it('does not accumulate budget while idle', async () => {
+    const clock = simulatedClock()
+    const rate = new ByteRateLimiter(clock, 1000)
+    await clock.advance(60_000)
+    await rate.take(500)
+    const second = rate.take(500).then(() => clock.now())
+    expect(await clock.settle(second, 10_000)).toBe(60_500)
+  })
+
+  it('has no limit at 0', async () => {
+    const clock = simulatedClock()
+    const rate = new ByteRateLimiter(clock, 0)
+    for (let part = 0; part < 100; part++) await rate.take(1e9)
+    expect(clock.now()).toBe(0)
+  })
+})

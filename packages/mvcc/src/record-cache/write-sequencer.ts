@@ -1,0 +1,24 @@
+/** Assigns sequence numbers to engine writes in call order, and tracks which are still in flight. */
+export class WriteSequencer {
+  #lastSequence = 0
+  /** In ascending order. */
+  readonly #running = new Set<number>()
+
+  /** Returns the sequence number of a write that starts now. */
+  begin(): number {
+    this.#lastSequence++
+    this.#running.add(this.#lastSequence)
+    return this.#lastSequence
+  }
+
+  end(sequence: number): void {
+    this.#running.delete(sequence)
+  }
+
+  /** All writes up to this sequence number have completed, so a snapshot taken now includes them. */
+  get completedSequence(): number {
+    if (this.#running.size === 0) return this.#lastSequence
+    const [oldest] = this.#running
+    return oldest! - 1
+  }
+}

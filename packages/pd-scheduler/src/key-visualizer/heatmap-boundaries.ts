@@ -1,0 +1,141 @@
+import { assert, compareBytes } from '@stratakv/core'
+
+/** The start key of a heatmap row, and the range of row layout versions that contain it. */
+export interface HeatmapBoundary {
+  readonly key: Uint8Array
+  /** First version that contains the boundary. */
+  readonly since: number
+  /** First later version that no longer contains it. */
+  readonly until: number
+}
+
+/** `until` of a boundary in the current layout. It is persisted as 32 bits. */
+const openEnded = 0xffff_ffff
+
+const boundaryHeaderBytes = 10
+
+/**
+ * The row start keys of all heatmap columns. Regions split and merge, so columns have different row layouts, but most
+ * boundaries are long-lived. Each boundary is stored once, and a column refers to its layout by version.
+ *
+ * Every layout covers the whole key space. Versions start at 1.
+ */
+export class HeatmapBoundaries {
+  /** Sorted by key. A boundary that was removed and added again has two entries. */
+  #boundaries: readonly HeatmapBoundary[]
+  #version: number
+
+  constructor(
+    boundaries: readonly HeatmapBoundary[] = [{ key: new Uint8Array(0), since: 1, until: openEnded }],
+    version = 1,
+  ) {
+    this.#boundaries = boundaries
+    this.#version = version
+  }
+
+  /** Version of the current row layout. */
+  get version(): number {
+    return this.#version
+  }
+
+  get all(): readonly HeatmapBoundary[] {
+    return this.#boundaries
+  }
+
+  get sizeBytes(): number {
+    return this.#boundaries.reduce((sum, { key }) => sum + key.length + boundaryHeaderBytes, 0)
+  }
+
+  /** Start keys of the rows of a version. */
+  rowsOf(version: number): Uint8Array[] {
+    return this.#boundaries.filter((boundary) => isIn(boundary, version)).map(({ key }) => key)
+  }
+
+  /**
+   * Sets the current row layout, creating a new version if it has changed.
+   * @param startKeys sorted; the first key is empty
+   */
+  update(startKeys: readonly Uint8Array[]): void {
+    assert(startKeys[0]?.length === 0, 'the first row begins at the first key')
+    const version = this.#version + 1
+    const next: HeatmapBoundary[] = []
+    let isChanged = false
+    let at = 0
+    const add = (key: Uint8Array) => {
+      next.push({ key, since: version, until: openEnded })
+      isChanged = true
+    }
+    for (const boundary of this.#boundaries) {
+      // Most keys are the same object as before, and need not be compared.
+      if (boundary.key === startKeys[at] && boundary.until === openEnded) {
+        next.push(boundary)
+        at++
+        continue
+      }
+      while (at < startKeys.length && compareBytes(startKeys[at]!, boundary.key) < 0) add(startKeys[at++]!)
+      if (boundary.until !== openEnded) next.push(boundary)
+      else if (at < startKeys.length && compareBytes(startKeys[at]!, boundary.key) === 0) {
+        next.push(boundary)
+        at++
+      } else {
+        next.push({ ...boundary, until: version })
+        isChanged = true
+      }
+    }
+    while (at < startKeys.length) add(startKeys[at++]!)
+    if (!isChanged) return
+    this.#boundaries = next
+    this.#version = version
+  }
+
+  /** Drops boundaries that are in neither the current layout nor any of `versions`. @param versions ascending */
+  keepOnly(versions: readonly number[]): void {
+    this.#boundaries = this.#boundaries.filter(
+      (boundary) => boundary.until === openEnded || isInSome(boundary, versions),
+    )
+  }
+
+  /** Encodes the boundaries in the persisted format (see `FORMAT.md`). */
+  encode(): Uint8Array {
+    const bytes = new Uint8Array(4 + this.sizeBytes)
+    const view = new DataView(bytes.buffer)
+    view.setUint32(0, this.#version, true)
+    let at = 4
+    for (const { key, since, until } of this.#boundaries) {
+      view.setUint32(at, since, true)
+      view.setUint32(at + 4, until, true)
+      view.setUint16(at + 8, key.length, true)
+      bytes.set(key, at + boundaryHeaderBytes)
+      at += boundaryHeaderBytes + key.length
+    }
+    return bytes
+  }
+
+  static decode(bytes: Uint8Array): HeatmapBoundaries {
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+    const boundaries: HeatmapBoundary[] = []
+    for (let at = 4; at < bytes.length; ) {
+      const end = at + boundaryHeaderBytes + view.getUint16(at + 8, true)
+      const key = bytes.slice(at + boundaryHeaderBytes, end)
+      boundaries.push({ key, since: view.getUint32(at, true), until: view.getUint32(at + 4, true) })
+      at = end
+    }
+    return new HeatmapBoundaries(boundaries, view.getUint32(0, true))
+  }
+}
+
+export function isIn({ since, until }: HeatmapBoundary, version: number): boolean {
+  return since <= version && version < until
+}
+
+/** True when one of the ascending `versions` contains the boundary. */
+export function isInSome({ since, until }: HeatmapBoundary, versions: readonly number[]): boolean {
+  let low = 0
+  let high = versions.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (versions[middle]! < since) low = middle + 1
+    else high = middle
+  }
+  return low < versions.length && versions[low]! < until
+}

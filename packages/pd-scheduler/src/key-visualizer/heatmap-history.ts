@@ -1,0 +1,154 @@
+import { HeatmapBoundaries } from './heatmap-boundaries.ts'
+import { HeatmapColumn } from './heatmap-column.ts'
+import { projectRows } from './row-projection.ts'
+import { trafficKinds } from './traffic.ts'
+
+/** Columns of one width. */
+interface HeatmapLayer {
+  /** Width of its columns, as a multiple of the narrowest. Each width divides the next one. */
+  readonly width: number
+  /** Columns older than this many base column widths move to the next layer. */
+  readonly maxAge: number
+}
+
+/**
+ * With columns of one minute: minutes for 1 hour, then 2 minutes up to 8 hours, 6 minutes up to a day, half an hour up to a week, and 4 hours
+ * up to 5 weeks. These are the steps of TiDB Dashboard (pkg/keyvisual/service.go).
+ */
+const layers: readonly HeatmapLayer[] = [
+  { width: 1, maxAge: 60 },
+  { width: 2, maxAge: 8 * 60 },
+  { width: 6, maxAge: 24 * 60 },
+  { width: 30, maxAge: 7 * 24 * 60 },
+  { width: 240, maxAge: 35 * 24 * 60 },
+]
+
+/** Maximum number of boundaries. Above it, the oldest columns are projected onto the layout of newer ones. */
+const maxHeatmapBoundaries = 8192
+
+/**
+ * The completed heatmap columns, in time order and non-overlapping. Periods without heartbeats are gaps. Old columns
+ * are compacted into wider ones, so there are at most about 900.
+ */
+export class HeatmapHistory {
+  readonly boundaries: HeatmapBoundaries
+  #columns: readonly HeatmapColumn[]
+  /** Width of the narrowest columns, ms. */
+  readonly #columnMs: number
+
+  constructor(columnMs: number, boundaries = new HeatmapBoundaries(), columns: readonly HeatmapColumn[] = []) {
+    this.#columnMs = columnMs
+    this.boundaries = boundaries
+    this.#columns = columns
+  }
+
+  get columns(): readonly HeatmapColumn[] {
+    return this.#columns
+  }
+
+  /**
+   * Appends a column and compacts old ones.
+   * @param time Unix ms; must not start before the last column ends
+   * @param startKeys the start keys of its rows
+   * @param sums the traffic of each row, for each of `trafficKinds`
+   */
+  add(
+    time: { readonly startMs: number; readonly endMs: number },
+    startKeys: readonly Uint8Array[],
+    sums: readonly Float64Array[],
+  ): void {
+    this.boundaries.update(startKeys)
+    const minutes = (time.endMs - time.startMs) / 60_000
+    const rates = sums.map((list) => list.map((sum) => sum / minutes))
+    this.#columns = [...this.#columns, HeatmapColumn.of(time, this.boundaries.version, rates)]
+    // All layer widths and ages are even, so compaction is only needed after every second column.
+    if (floorTo(time.endMs, 2 * this.#columnMs) === time.endMs) this.#compact(time.endMs)
+    this.#pruneBoundaries()
+    for (let part = 8; this.boundaries.all.length > maxHeatmapBoundaries && part > 0; part--)
+      this.#reprojectOldest(part)
+  }
+
+  /** Drops the columns that end after `unixMs`. Used when the clock has stepped backward. */
+  dropFrom(unixMs: number): void {
+    this.#columns = this.#columns.filter(({ endMs }) => endMs <= unixMs)
+  }
+
+  #compact(nowMs: number): void {
+    const kept: HeatmapColumn[] = []
+    let group: HeatmapColumn[] = []
+    let bucketStart: number | undefined
+    const flush = () => {
+      if (group.length > 0) kept.push(group.length === 1 ? group[0]! : this.#merge(group))
+      group = []
+    }
+    for (const column of this.#columns) {
+      if (column.endMs <= nowMs - layers.at(-1)!.maxAge * this.#columnMs) continue
+      const next = bucketStartMs(column.startMs, nowMs, this.#columnMs)
+      if (next !== bucketStart) flush()
+      bucketStart = next
+      group.push(column)
+    }
+    flush()
+    this.#columns = kept
+  }
+
+  /** Merges columns into one with their mean rates, using the row layout of the last. */
+  #merge(columns: readonly HeatmapColumn[]): HeatmapColumn {
+    const { version, endMs } = columns.at(-1)!
+    const coveredMs = columns.reduce((sum, column) => sum + column.endMs - column.startMs, 0)
+    const startKeys = this.boundaries.rowsOf(version)
+    const rates = trafficKinds.map(() => new Float64Array(startKeys.length))
+    for (const column of columns) {
+      const share = (column.endMs - column.startMs) / coveredMs
+      const moved = this.#ratesOn(column, version, startKeys)
+      rates.forEach((list, kind) => {
+        for (let row = 0; row < list.length; row++) list[row]! += moved[kind]![row]! * share
+      })
+    }
+    return HeatmapColumn.of({ startMs: columns[0]!.startMs, endMs }, version, rates)
+  }
+
+  #ratesOn(column: HeatmapColumn, version: number, startKeys: readonly Uint8Array[]): Float64Array[] {
+    const rates = trafficKinds.map((_, kind) => column.rates(kind))
+    if (column.version === version) return rates
+    const from = this.boundaries.rowsOf(column.version)
+    return rates.map((list) => projectRows(from, list, startKeys))
+  }
+
+  #pruneBoundaries(): void {
+    this.boundaries.keepOnly([...new Set(this.#columns.map(({ version }) => version))])
+  }
+
+  /**
+   * Projects the oldest 1/`part` of the columns onto the layout of the next column, so that their boundaries can be
+   * dropped.
+   */
+  #reprojectOldest(part: number): void {
+    const count = Math.ceil(this.#columns.length / part)
+    const version = this.#columns[count]?.version ?? this.boundaries.version
+    const startKeys = this.boundaries.rowsOf(version)
+    this.#columns = this.#columns.map((column, index) =>
+      index >= count || column.version === version
+        ? column
+        : HeatmapColumn.of(column, version, this.#ratesOn(column, version, startKeys)),
+    )
+    this.#pruneBoundaries()
+  }
+}
+
+/** Start time (Unix ms) of the wider column into which a column of this age is compacted. */
+function bucketStartMs(startMs: number, nowMs: number, columnMs: number): number {
+  let bucketMs = floorTo(startMs, columnMs)
+  for (let layer = 1; layer < layers.length; layer++) {
+    const widthMs = layers[layer]!.width * columnMs
+    const nextMs = floorTo(startMs, widthMs)
+    if (nextMs + widthMs > nowMs - layers[layer - 1]!.maxAge * columnMs) break
+    bucketMs = nextMs
+  }
+  return bucketMs
+}
+
+/** Much faster than with `%`, which is slow for numbers of this size. */
+function floorTo(ms: number, widthMs: number): number {
+  return Math.floor(ms / widthMs) * widthMs
+}

@@ -1,0 +1,206 @@
+import { compareBytes } from '@stratakv/core'
+import { isSame } from './row-projection.ts'
+import { type Traffic, trafficKindCount, trafficKinds } from './traffic.ts'
+
+/** A range of keys. An empty `endKey` means no limit. */
+export interface HeatmapRange {
+  readonly startKey: Uint8Array
+  readonly endKey: Uint8Array
+}
+
+interface HeatmapRow {
+  readonly startKey: Uint8Array
+  /** Sums for each of `trafficKinds`: first those of the earlier open column, then those of the later one. */
+  readonly sums: Float64Array
+  /** Bytes per column, averaged over about ten columns. */
+  weight: number
+  /**
+   * True if a reported region spans this row's start key. The row is merged into its predecessor when the current
+   * column ends.
+   */
+  isOutdated: boolean
+  /** The hottest region in the current column, if it shares this row with other regions. */
+  hottest: (HeatmapRange & { readonly bytes: number }) | undefined
+}
+
+/**
+ * Longer keys are truncated to bound memory, so a row may start slightly before its region. Encoded keys consist of
+ * 9-byte groups, and whole groups can still be decoded.
+ */
+const maxKeyBytes = 14 * 9
+/** Maximum number of rows that are split after each column once the row limit is reached. */
+const maxSplitsPerColumn = 64
+/**
+ * Rows are merged to free a row for a region with at least this multiple of their traffic. A lower ratio would split
+ * and merge rows endlessly.
+ */
+const mergeTrafficRatio = 4
+
+/**
+ * Accumulates traffic in the rows of the open heatmap columns. Each region gets its own row until the row limit is
+ * reached. After that, cold rows are merged to free rows for the hottest regions.
+ *
+ * Two columns are open at a time: heartbeats report past traffic, so the earlier column must stay open for one more
+ * interval.
+ */
+export class HeatmapRows {
+  readonly #maxRowCount: number
+  #rows: HeatmapRow[]
+
+  /** @param startKeys the initial rows, sorted; the first key is empty */
+  constructor(startKeys: readonly Uint8Array[], maxRowCount: number) {
+    this.#maxRowCount = maxRowCount
+    this.#rows = startKeys.map((key) => emptyRow(key))
+  }
+
+  get startKeys(): Uint8Array[] {
+    return this.#rows.map(({ startKey }) => startKey)
+  }
+
+  /**
+   * Records the traffic of a region.
+   * @param earlierShare the fraction that belongs to the earlier column, from 0 to 1
+   * @param laterShare the fraction that belongs to the later column
+   */
+  record(region: HeatmapRange, traffic: Traffic, earlierShare: number, laterShare: number): void {
+    const range = { startKey: truncateKey(region.startKey), endKey: truncateKey(region.endKey) }
+    const [first, end] = this.#fit(range)
+    // A region that has just merged still spans several rows. Its traffic is split equally, because the distribution
+    // is unknown.
+    const rowCount = end - first
+    for (let at = first; at < end; at++) {
+      const { sums } = this.#rows[at]!
+      for (let kind = 0; kind < trafficKindCount; kind++) {
+        const value = traffic[trafficKinds[kind]!] / rowCount
+        sums[kind]! += value * earlierShare
+        sums[trafficKindCount + kind]! += value * laterShare
+      }
+    }
+    const bytes = traffic.bytesWritten + traffic.bytesRead
+    const row = this.#rows[first]!
+    if (bytes > (row.hottest?.bytes ?? 0) && !this.#isDedicated(first, range)) row.hottest = { ...range, bytes }
+  }
+
+  /**
+   * Closes the earlier column and opens a new one after the later column. @returns the closed column's sums by row, for
+   * each of `trafficKinds`
+   */
+  endColumn(): Float64Array<ArrayBuffer>[] {
+    const sums = trafficKinds.map((_, kind) => Float64Array.from(this.#rows, (row) => row.sums[kind]!))
+    for (const row of this.#rows) {
+      const bytes = row.sums[0]! + row.sums[1]!
+      row.weight = row.weight === 0 ? bytes : row.weight * 0.9 + bytes * 0.1
+      row.sums.copyWithin(0, trafficKindCount)
+      row.sums.fill(0, trafficKindCount)
+    }
+    for (let at = this.#rows.length - 1; at > 0; at--) if (this.#rows[at]!.isOutdated) this.#mergeWithPrevious(at)
+    return sums
+  }
+
+  /** Discards the traffic of both open columns. */
+  clear(): void {
+    for (const row of this.#rows) row.sums.fill(0)
+  }
+
+  /** Gives hot regions their own rows, and merges cold rows to stay within the limit. */
+  refine(): void {
+    const shared = this.#rows.filter(({ hottest }) => hottest !== undefined)
+    shared.sort((left, right) => right.hottest!.bytes - left.hottest!.bytes)
+    if (shared.length === 0) return
+    const coldPairs = this.#rows.slice(1).map((row, before) => {
+      const neighbor = this.#rows[before]!
+      return { row, neighbor, weight: row.weight + neighbor.weight }
+    })
+    coldPairs.sort((left, right) => left.weight - right.weight)
+    const taken = new Set(shared.slice(0, maxSplitsPerColumn))
+    let next = 0
+    for (const { hottest } of [...taken]) {
+      const joined: HeatmapRow[] = []
+      for (; joined.length < 2 && next < coldPairs.length; next++) {
+        const pair = coldPairs[next]!
+        if (pair.weight * mergeTrafficRatio > hottest!.bytes) break
+        if (taken.has(pair.row) || taken.has(pair.neighbor)) continue
+        taken.add(pair.row).add(pair.neighbor)
+        joined.push(pair.row)
+      }
+      if (joined.length < 2) break
+      for (const row of joined) this.#mergeWithPrevious(this.#rows.indexOf(row))
+      this.#fit(hottest!)
+    }
+    for (const row of this.#rows) row.hottest = undefined
+  }
+
+  /** True if the row covers exactly this region. */
+  #isDedicated(at: number, { startKey, endKey }: HeatmapRange): boolean {
+    const end = this.#rows[at + 1]?.startKey ?? noKey
+    return isSame(this.#rows[at]!.startKey, startKey) && isSame(end, endKey)
+  }
+
+  /**
+   * Adds boundaries at the region's start and end, if the row limit allows. @returns the half-open index range of its
+   * rows
+   */
+  #fit({ startKey, endKey }: HeatmapRange): readonly [first: number, end: number] {
+    let first = this.#indexOf(startKey)
+    if (this.#split(first, startKey)) first++
+    let end = first + 1
+    while (end < this.#rows.length && isBefore(this.#rows[end]!.startKey, endKey)) this.#rows[end++]!.isOutdated = true
+    if (endKey.length > 0) this.#split(end - 1, endKey)
+    return [first, end]
+  }
+
+  #indexOf(key: Uint8Array): number {
+    let low = 0
+    let high = this.#rows.length
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (compareBytes(this.#rows[middle]!.startKey, key) <= 0) low = middle + 1
+      else high = middle
+    }
+    return low - 1
+  }
+
+  /**
+   * Splits the row that contains `key` at that key. @returns false if a row already starts there, or the row limit is
+   * reached
+   */
+  #split(at: number, key: Uint8Array): boolean {
+    const row = this.#rows[at]!
+    const next = this.#rows[at + 1]
+    const boundary = isSame(row.startKey, key)
+      ? row
+      : next !== undefined && isSame(next.startKey, key)
+        ? next
+        : undefined
+    if (boundary !== undefined) boundary.isOutdated = false
+    if (boundary !== undefined || this.#rows.length >= this.#maxRowCount) return false
+    row.sums.forEach((sum, index) => {
+      row.sums[index] = sum / 2
+    })
+    row.weight /= 2
+    this.#rows.splice(at + 1, 0, { ...emptyRow(key), sums: row.sums.slice(), weight: row.weight })
+    return true
+  }
+
+  #mergeWithPrevious(at: number): void {
+    const [row] = this.#rows.splice(at, 1)
+    const before = this.#rows[at - 1]!
+    for (let index = 0; index < row!.sums.length; index++) before.sums[index]! += row!.sums[index]!
+    before.weight += row!.weight
+  }
+}
+
+const noKey = new Uint8Array(0)
+
+function emptyRow(startKey: Uint8Array): HeatmapRow {
+  return { startKey, sums: new Float64Array(2 * trafficKindCount), weight: 0, isOutdated: false, hottest: undefined }
+}
+
+function truncateKey(key: Uint8Array): Uint8Array {
+  return key.length > maxKeyBytes ? key.slice(0, maxKeyBytes) : key
+}
+
+/** @param end empty means unbounded */
+function isBefore(key: Uint8Array, end: Uint8Array): boolean {
+  return end.length === 0 || compareBytes(key, end) < 0
+}

@@ -1,0 +1,155 @@
+import { compareBytes, type MaybePromise } from '@stratakv/core'
+import { type HeatmapBoundary, isIn, isInSome } from './heatmap-boundaries.ts'
+import type { HeatmapColumn } from './heatmap-column.ts'
+import type { HeatmapHistory } from './heatmap-history.ts'
+import type { HeatmapRange } from './heatmap-rows.ts'
+import { type Traffic, trafficKinds } from './traffic.ts'
+
+export interface HeatmapQuery extends HeatmapRange {
+  /** Unix ms. */
+  readonly fromMs: number
+  /** Unix ms, exclusive. */
+  readonly toMs: number
+  /** The traffic counters to sum. */
+  readonly kinds: readonly (keyof Traffic)[]
+  /** Above this limit, adjacent low-traffic rows are merged. */
+  readonly maxRowCount: number
+}
+
+/** Traffic by time and key range. */
+export interface Heatmap {
+  /** Column boundaries in Unix ms: one more than there are columns. */
+  readonly timesMs: readonly number[]
+  /**
+   * Row boundaries: one more than there are rows. The last is empty if the heatmap extends to the end of the key space.
+   */
+  readonly keys: readonly Uint8Array[]
+  /** Per-minute traffic by column and row. `undefined` marks a period without data. */
+  readonly columns: readonly (Float64Array | undefined)[]
+}
+
+/**
+ * Builds a heatmap from part of the history. Columns have different row layouts, so the result uses the union of their
+ * boundaries. The traffic of a subdivided row is split equally among its parts.
+ * @param yieldIfDue called between columns, so that the caller can yield to the event loop
+ */
+export async function buildHeatmap(
+  history: Pick<HeatmapHistory, 'columns' | 'boundaries'>,
+  query: HeatmapQuery,
+  yieldIfDue: () => MaybePromise<void>,
+): Promise<Heatmap> {
+  const columns = history.columns.filter(({ startMs, endMs }) => endMs > query.fromMs && startMs < query.toMs)
+  const grid = gridOf(history.boundaries.all, columns, query)
+  const kinds = query.kinds.map((kind) => trafficKinds.indexOf(kind))
+  let starts: { readonly version: number; readonly lines: readonly number[] } | undefined
+  /** Adds the traffic of a column to `target`. @param rowOf the row of the target for each line of the grid */
+  const add = (column: HeatmapColumn, target: Float64Array, rowOf: (line: number) => number) => {
+    if (starts?.version !== column.version) {
+      starts = { version: column.version, lines: grid.linesOf(column.version) }
+    }
+    const { lines } = starts
+    const [rates, ...others] = kinds.map((kind) => column.rates(kind))
+    for (const other of others) for (let row = 0; row < other.length; row++) rates![row]! += other[row]!
+    for (let row = 0; row < lines.length; row++) {
+      const end = lines[row + 1] ?? grid.keys.length
+      const share = rates![row]! / (end - lines[row]!)
+      for (let line = lines[row]!; line < end; line++) target[rowOf(line)]! += share
+    }
+  }
+
+  let rowOf = (line: number) => line
+  let keys: readonly Uint8Array[] = grid.keys
+  if (keys.length > query.maxRowCount) {
+    const sums = new Float64Array(keys.length)
+    for (const column of columns) {
+      add(column, sums, rowOf)
+      await yieldIfDue()
+    }
+    const rows = mergeRows(sums, query.maxRowCount)
+    keys = keys.filter((_, line) => line === 0 || rows[line] !== rows[line - 1])
+    rowOf = (line) => rows[line]!
+  }
+  const timesMs: number[] = []
+  const outputColumns: (Float64Array | undefined)[] = []
+  for (const column of columns) {
+    const isAfterGap = timesMs.length > 0 && timesMs.at(-1)! < column.startMs
+    if (timesMs.length === 0 || isAfterGap) timesMs.push(column.startMs)
+    if (isAfterGap) outputColumns.push(undefined)
+    const values = new Float64Array(keys.length)
+    add(column, values, rowOf)
+    outputColumns.push(values)
+    timesMs.push(column.endMs)
+    await yieldIfDue()
+  }
+  if (columns.length === 0)
+    return { timesMs: [query.fromMs, query.toMs], keys: [...keys, query.endKey], columns: [undefined] }
+  return { timesMs, keys: [...keys, query.endKey], columns: outputColumns }
+}
+
+interface Grid {
+  /** Start keys of all lines: the boundaries of all columns within the requested range. */
+  readonly keys: readonly Uint8Array[]
+  /** The line at which each row of a version begins. A row outside the range begins where the next one does. */
+  linesOf(version: number): number[]
+}
+
+function gridOf(
+  boundaries: readonly HeatmapBoundary[],
+  columns: readonly HeatmapColumn[],
+  { startKey, endKey }: HeatmapRange,
+): Grid {
+  const versions = [...new Set(columns.map(({ version }) => version))]
+  const used = boundaries.filter((boundary) => isInSome(boundary, versions))
+  const keys = [startKey]
+  const lines = used.map(({ key }) => {
+    if (compareBytes(key, startKey) <= 0) return 0
+    if (endKey.length > 0 && compareBytes(key, endKey) >= 0) return Number.POSITIVE_INFINITY
+    if (compareBytes(key, keys.at(-1)!) !== 0) keys.push(key)
+    return keys.length - 1
+  })
+  return {
+    keys,
+    linesOf: (version) => {
+      const starts: number[] = []
+      for (let index = 0; index < used.length; index++) {
+        if (isIn(used[index]!, version)) starts.push(Math.min(lines[index]!, keys.length))
+      }
+      return starts
+    },
+  }
+}
+
+/**
+ * Merges adjacent lines into at most `maxCount` rows of about equal traffic. The mean is added to each line's weight,
+ * so that idle ranges do not disappear.
+ * @returns the row of each line
+ */
+export function mergeRows(sums: Float64Array, maxCount: number): Int32Array {
+  const total = sums.reduce((sum, each) => sum + each, 0)
+  const base = total === 0 ? 1 : total / sums.length
+  const rows = new Int32Array(sums.length)
+  const join = (maxRow: number): number => {
+    let row = 0
+    let weight = 0
+    sums.forEach((sum, line) => {
+      if (weight > 0 && weight + sum + base > maxRow) {
+        row++
+        weight = 0
+      }
+      weight += sum + base
+      rows[line] = row
+    })
+    return row + 1
+  }
+  // Binary search for the smallest row weight that yields at most `maxCount` rows. Twenty steps give a precision of
+  // one in a million.
+  let low = 0
+  let high = total + base * sums.length
+  for (let step = 0; step < 20; step++) {
+    const middle = (low + high) / 2
+    if (join(middle) > maxCount) low = middle
+    else high = middle
+  }
+  join(high)
+  return rows
+}

@@ -1,0 +1,38 @@
+import type { RegionRange } from '@stratakv/core'
+import type { RegionLabelRule } from './schedule/placement/region-label.ts'
+
+/** Keyspace ids are below 2^24: they take three bytes of each key. */
+export const maxKeyspaceId = 0xff_ffff
+
+/** First byte of raw and of transactional keys in API V2. */
+const modes = { raw: 0x72, txn: 0x78 } as const
+/** The marker of a memcomparable group with four bytes of key and four of padding. */
+const groupMarker = 0xfb
+
+/**
+ * The label rule of a keyspace. Regions are split at label rule boundaries and never merged across them, so each region
+ * is within one keyspace. PD 8 has the same rules, but only for one of the two ranges (pkg/keyspace/util.go).
+ */
+export function keyspaceLabelRule(id: number): RegionLabelRule {
+  const label = { key: 'id', value: String(id), ttl: '', startedAtMs: 0, expiresAtMs: Number.POSITIVE_INFINITY }
+  return {
+    id: keyspaceLabelRuleId(id),
+    index: 0,
+    labels: [label],
+    ranges: [rangeOf(modes.raw, id), rangeOf(modes.txn, id)],
+  }
+}
+
+export function keyspaceLabelRuleId(id: number): string {
+  return `keyspaces/${id}`
+}
+
+function rangeOf(mode: number, id: number): RegionRange {
+  const endKey = id === maxKeyspaceId ? boundary(mode + 1, 0) : boundary(mode, id + 1)
+  return { startKey: boundary(mode, id), endKey }
+}
+
+/** The four-byte keyspace prefix in memcomparable encoding, which region boundaries use. */
+function boundary(mode: number, id: number): Uint8Array {
+  return Uint8Array.of(mode, id >>> 16, (id >>> 8) & 0xff, id & 0xff, 0, 0, 0, 0, groupMarker)
+}

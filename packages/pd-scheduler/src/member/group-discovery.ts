@@ -1,0 +1,174 @@
+import { type Clock, is, type Rpc, type Timer } from '@stratakv/core'
+import { addressOfMember, isMemberInfo, type MemberInfo } from './member-info.ts'
+import { type DescribeResponse, memberMethods } from './member-methods.ts'
+
+export type DiscoveryStep =
+  /** Send a join request to this address. */
+  | { readonly type: 'join'; readonly address: string }
+  /** Create a new group with these members. */
+  | { readonly type: 'create'; readonly members: readonly MemberInfo[] }
+  /** Another member of the list has data too, and two clusters cannot be merged. */
+  | { readonly type: 'conflict'; readonly reason: string }
+  | { readonly type: 'wait'; readonly reason: string }
+
+/**
+ * Decides the next step for a member that has no group yet. It joins the group of any member in its join list. A new
+ * group is created only if all of them report that they have none, and only by the first in the list, so there can
+ * never be two groups.
+ *
+ * A member that has run standalone cannot join another group. It creates the group regardless of its position in the
+ * list, under the same condition: a member that does not respond may have a cluster of its own.
+ *
+ * @param join the sorted addresses of all members, including this one
+ * @param responses the other members' responses by address; unreachable members are missing
+ * @param ownCluster the id of the cluster that this member has served standalone, if any
+ */
+function nextDiscoveryStep(
+  self: MemberInfo,
+  join: readonly string[],
+  responses: ReadonlyMap<string, DescribeResponse>,
+  ownCluster: string | undefined,
+): DiscoveryStep {
+  const own = addressOfMember(self)
+  const owners = [...responses].filter(([, { cluster }]) => cluster !== undefined)
+  if (owners[0] !== undefined) {
+    const [address, { cluster, leader }] = owners[0]
+    const described = owners.map(([at, response]) => `${at} belongs to cluster ${response.cluster}`).join(', ')
+    if (ownCluster !== undefined) {
+      const reason = `${described}, and this node has standalone data of cluster ${ownCluster}. Start all nodes but one with an empty data directory`
+      return { type: 'conflict', reason }
+    }
+    if (owners.some(([, response]) => response.cluster !== cluster)) {
+      return { type: 'wait', reason: `the join list to contain only one cluster; ${described}` }
+    }
+    return { type: 'join', address: leader === undefined ? address : addressOfMember(leader) }
+  }
+  const silent = join.filter((address) => address !== own && !responses.has(address))
+  if (silent.length > 0) return { type: 'wait', reason: `${silent.join(', ')} to respond` }
+  for (const [address, { join: theirs }] of responses) {
+    if (theirs?.join() !== join.join()) {
+      const list = theirs === undefined ? 'no list' : `the list ${theirs.join(',')}`
+      return { type: 'wait', reason: `${address} to use the join list ${join.join(',')}; it was started with ${list}` }
+    }
+  }
+  if (ownCluster !== undefined) return { type: 'create', members: [self] }
+  if (own !== join[0]) return { type: 'wait', reason: `${join[0]} to create the cluster` }
+  return { type: 'create', members: [self, ...[...responses.values()].map((response) => response.self)] }
+}
+
+export interface GroupDiscoveryDeps {
+  readonly rpc: Rpc
+  readonly clock: Clock
+  readonly self: MemberInfo
+  /**
+   * - `none`: this member belongs to no group.
+   * - `outdated`: its group has an old name or address for it.
+   * - `known`: its group's record of it is up to date.
+   */
+  readonly membership: () => 'none' | 'outdated' | 'known'
+  readonly leader: () => MemberInfo | undefined
+  readonly createGroup: (members: readonly MemberInfo[]) => Promise<void>
+  /** The decimal id of the cluster whose data this member has. */
+  readonly cluster: () => string | undefined
+  readonly onConflict: (reason: string) => void
+  readonly onChange: () => void
+}
+
+export interface GroupDiscoveryOptions {
+  /** The sorted addresses of all members, including this one. */
+  readonly join: readonly string[]
+  /** Time between two attempts. */
+  readonly intervalMs: number
+  /** Timeout of each request. */
+  readonly timeoutMs: number
+}
+
+/** Polls the other members until this one belongs to a group that has its current address. */
+export class GroupDiscovery {
+  readonly #deps: GroupDiscoveryDeps
+  readonly #options: GroupDiscoveryOptions
+  #timer: Timer | undefined
+  #waitingFor: string | undefined
+  #isClosed = false
+
+  constructor(deps: GroupDiscoveryDeps, options: GroupDiscoveryOptions) {
+    this.#deps = deps
+    this.#options = options
+  }
+
+  /** Human-readable description of what this member is waiting for before it can join a group. */
+  get waitingFor(): string | undefined {
+    return this.#waitingFor
+  }
+
+  /** Starts discovery, or resumes it after a membership change. */
+  async run(): Promise<void> {
+    this.#timer?.cancel()
+    this.#timer = undefined
+    const membership = this.#deps.membership()
+    const reason = membership === 'known' ? undefined : await this.#discover(membership)
+    if (this.#isClosed) return
+    if (reason !== this.#waitingFor) {
+      this.#waitingFor = reason
+      this.#deps.onChange()
+    }
+    if (membership !== 'known') this.#timer = this.#deps.clock.after(this.#options.intervalMs, () => void this.run())
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#timer?.cancel()
+  }
+
+  /** Returns what the member is still waiting for. */
+  async #discover(membership: 'none' | 'outdated'): Promise<string> {
+    const { self, leader, createGroup } = this.#deps
+    if (membership === 'outdated') {
+      const known = leader()
+      return known === undefined ? 'a leader' : this.#join(addressOfMember(known))
+    }
+    const { join } = this.#options
+    const responses = await queryMembers(this.#deps, join, this.#options)
+    if (this.#isClosed || this.#deps.membership() !== 'none') return 'the cluster'
+    const step = nextDiscoveryStep(self, join, responses, this.#deps.cluster())
+    if (step.type === 'conflict') this.#deps.onConflict(step.reason)
+    if (step.type === 'wait' || step.type === 'conflict') return step.reason
+    if (step.type === 'join') return this.#join(step.address)
+    await createGroup(step.members)
+    return 'a majority of the new cluster'
+  }
+
+  async #join(address: string): Promise<string> {
+    const { rpc, self } = this.#deps
+    try {
+      await rpc.unary(address, memberMethods.join, self, { timeoutMs: this.#options.timeoutMs })
+      return `a snapshot from ${address}`
+    } catch (error) {
+      return `${address} to accept this member (${(error as Error).message})`
+    }
+  }
+}
+
+const isDescribeResponse = is.having<DescribeResponse>({
+  self: isMemberInfo,
+  cluster: is.optional(is.string),
+  leader: is.optional(isMemberInfo),
+  join: is.optional(is.arrayOf(is.string)),
+})
+
+/** Queries all other members in the list. Members that time out are missing from the result. */
+async function queryMembers(
+  { rpc, self }: { readonly rpc: Rpc; readonly self: MemberInfo },
+  addresses: readonly string[],
+  { timeoutMs }: { readonly timeoutMs: number },
+): Promise<ReadonlyMap<string, DescribeResponse>> {
+  const others = addresses.filter((address) => address !== addressOfMember(self))
+  const responses = new Map<string, DescribeResponse>()
+  const query = async (address: string) => {
+    const response = await rpc.unary(address, memberMethods.describe, {}, { timeoutMs })
+    if (isDescribeResponse(response) === undefined) responses.set(address, response)
+  }
+  await Promise.allSettled(others.map(query))
+  // Keep the list order, so that the decision does not depend on the order of the responses.
+  return new Map(others.flatMap((address) => (responses.has(address) ? [[address, responses.get(address)!]] : [])))
+}

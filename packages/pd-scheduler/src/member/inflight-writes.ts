@@ -1,0 +1,27 @@
+import type { Clock, Instant } from '@stratakv/core'
+
+/** Tracks a member's writes in flight, to detect a stalled disk. */
+export class InflightWrites {
+  readonly #clock: Clock
+  /** Oldest first. */
+  readonly #inflight = new Set<{ readonly since: Instant }>()
+  readonly #onFailed: (error: Error) => void
+
+  /** @param onFailed called with the error of each failed write */
+  constructor(clock: Clock, onFailed: (error: Error) => void) {
+    this.#clock = clock
+    this.#onFailed = onFailed
+  }
+
+  /** Age of the oldest write in flight; 0 if there is none. */
+  get oldestMs(): number {
+    const [oldest] = this.#inflight
+    return oldest === undefined ? 0 : this.#clock.now() - oldest.since
+  }
+
+  add(writing: Promise<unknown>): void {
+    const write = { since: this.#clock.now() }
+    this.#inflight.add(write)
+    writing.catch(this.#onFailed).finally(() => this.#inflight.delete(write))
+  }
+}

@@ -1,0 +1,27 @@
+import { AssertionError, StrataError, type Term } from '@stratakv/core'
+import type { Metadata } from '../metadata.ts'
+import { EmbeddedPlacementDriver, type PlacementDriverDeps, type PlacementDriverOptions } from '../placement-driver.ts'
+
+/** Owns the PD instance for one leader term. */
+export class LeaderTerm {
+  readonly term: Term
+  readonly driver: EmbeddedPlacementDriver
+
+  /** @throws MetadataValueError when the metadata cannot be trusted */
+  constructor(deps: PlacementDriverDeps, options: PlacementDriverOptions, metadata: Metadata, term: Term) {
+    this.term = term
+    this.driver = new EmbeddedPlacementDriver(deps, options, metadata, async () => {})
+    // Persist the first TSO window ahead of the first request. If this fails, that request gets the error.
+    this.driver.timestamps(1).catch(rethrowUnexpected)
+  }
+
+  /** Expected errors are ignored: a deposed leader cannot persist anything, and does not need to. */
+  async end(): Promise<void> {
+    await this.driver.close().catch(rethrowUnexpected)
+  }
+}
+
+/** Error handler for background or retried work: ignores expected errors and rethrows bugs. */
+export function rethrowUnexpected(error: unknown): void {
+  if (!(error instanceof StrataError) || error instanceof AssertionError) throw error
+}

@@ -1,0 +1,122 @@
+import type { FileLock, FileSystem, RaftLogEngine, Random } from '@stratakv/core'
+import type { ConfState } from '@stratakv/raft'
+import { createClusterId, createMemberId } from '../cluster.ts'
+import { createDurableDirectory } from '../durable-directory.ts'
+import type { MetadataChange } from '../metadata.ts'
+import { MetadataStore } from '../metadata-store.ts'
+import { type EntrySource, encodeDecimal, metadataKeys, PersistedValues } from '../persisted-values.ts'
+import { putMember } from './group-changes.ts'
+import { GroupLog } from './group-log.ts'
+import {
+  decodeMember,
+  decodeProgress,
+  encodeProgress,
+  firstProgress,
+  type GroupProgress,
+  groupKeys,
+  noProgress,
+} from './group-records.ts'
+import type { GroupMember, MemberId, MemberInfo } from './member-info.ts'
+
+/** A member's open metadata file and the lock on its directory. */
+export interface MemberDirectory {
+  readonly store: MetadataStore
+  readonly lock: FileLock
+  readonly id: MemberId
+  /**
+   * - `new`: the directory was just created.
+   * - `standalone`: it belongs to a standalone PD.
+   * - `member`: it belongs to a member, which may not have joined a group yet.
+   */
+  readonly kind: 'new' | 'standalone' | 'member'
+}
+
+/**
+ * True if the metadata belongs to a member of a multi-member PD, including one that has not joined yet. Takes no lock.
+ */
+export function isMemberStore(store: Pick<MetadataStore, 'get'>): boolean {
+  return store.get(groupKeys.progress) !== undefined
+}
+
+/** @throws FileLockedError, MetadataCorruptionError, MetadataValueError, MetadataVersionError */
+export async function openMemberDirectory(
+  { fs, random }: { readonly fs: FileSystem; readonly random: Random },
+  options: { readonly directory: string; readonly rewriteAfterBytes: number },
+): Promise<MemberDirectory> {
+  const { directory } = options
+  await createDurableDirectory(fs, directory)
+  const lock = await fs.lock(`${directory}/LOCK`)
+  let store: MetadataStore | undefined
+  try {
+    store = await MetadataStore.open(fs, options)
+    const isNew = store.entries('').length === 0
+    if (isNew) {
+      await store.commit([
+        { key: metadataKeys.memberId, value: encodeDecimal(createMemberId(random)) },
+        { key: groupKeys.progress, value: encodeProgress(noProgress) },
+      ])
+    }
+    const values = new PersistedValues(store)
+    const kind = isNew ? 'new' : isMemberStore(store) ? 'member' : 'standalone'
+    if (kind === 'standalone') {
+      values.required(metadataKeys.clusterId, values.decimal(metadataKeys.clusterId))
+      const id = values.required(metadataKeys.memberId, values.decimal(metadataKeys.memberId))
+      // Earlier versions generated 64-bit ids, which are too large for a Raft node id.
+      if (id > BigInt(Number.MAX_SAFE_INTEGER)) {
+        await store.commit([{ key: metadataKeys.memberId, value: encodeDecimal(createMemberId(random)) }])
+      }
+    }
+    return { store, lock, kind, id: values.required(metadataKeys.memberId, values.count(metadataKeys.memberId)) }
+  } catch (error) {
+    await store?.close()
+    await lock.release()
+    throw error
+  }
+}
+
+export function progressOf(store: Pick<MetadataStore, 'get' | 'entries' | 'path'>): GroupProgress {
+  // A standalone directory has no progress until it creates a group.
+  return decodeProgress(new PersistedValues(store).json<GroupProgress>(groupKeys.progress) ?? noProgress)
+}
+
+/**
+ * Creates a new group from this directory. Its contents become the group's initial state, and a cluster id is generated
+ * if there is none. The other voters learn of the group through Raft.
+ *
+ * A crash between the two writes leaves the directory as it was: a log without progress in the metadata is discarded.
+ */
+export async function createGroup(
+  {
+    store,
+    logEngine,
+    random,
+  }: { readonly store: MetadataStore; readonly logEngine: RaftLogEngine; readonly random: Random },
+  voters: readonly MemberInfo[],
+  unixMs: number,
+): Promise<void> {
+  const progress = firstProgress(voters.map(({ id }) => id))
+  await GroupLog.create(logEngine, progress)
+  const cluster: MetadataChange[] =
+    store.get(metadataKeys.clusterId) !== undefined
+      ? []
+      : [
+          { key: metadataKeys.clusterId, value: encodeDecimal(createClusterId(unixMs, random)) },
+          { key: metadataKeys.idWindowEnd, value: encodeDecimal(0) },
+          { key: metadataKeys.tsoWindowEnd, value: encodeDecimal(0) },
+        ]
+  await store.commit([
+    ...cluster,
+    ...voters.map(putMember),
+    { key: groupKeys.progress, value: encodeProgress(progress) },
+  ])
+}
+
+/** The members in `confState` that have a record in the metadata. */
+export function membersOf(store: EntrySource, confState: ConfState): GroupMember[] {
+  const values = new PersistedValues(store)
+  const { voters, learners, votersOutgoing } = confState
+  return [...new Set([...voters, ...votersOutgoing, ...learners])].flatMap((id) => {
+    const json = values.json<MemberInfo>(groupKeys.member(id))
+    return json === undefined ? [] : [{ ...decodeMember(json, `${id}`), isVoter: voters.includes(id) }]
+  })
+}

@@ -1,0 +1,302 @@
+import {
+  compareBytes,
+  equalBytes,
+  MiB,
+  type Region,
+  type RegionHeartbeat,
+  type RegionId,
+  type StoreId,
+} from '@stratakv/core'
+import { InvalidRegionError, StaleRegionError } from './errors.ts'
+import { FormerRegions, type RegionRoutes } from './former-regions.ts'
+import { type RegionList, RegionSet } from './region-list.ts'
+import type { RegionBuckets, RegionState } from './region-state.ts'
+import { RegionTree } from './region-tree.ts'
+
+/** A store's regions and leaders, according to the latest heartbeats. */
+export interface StoreLoad {
+  readonly regionCount: number
+  readonly regionSizeMiB: number
+  readonly leaderCount: number
+  readonly leaderSizeMiB: number
+  readonly pendingPeerCount: number
+}
+
+export interface AcceptedReport {
+  readonly state: RegionState
+  /** Other regions that were removed because the reported one overlaps them. */
+  readonly removed: readonly RegionState[]
+  /** True when the region itself has changed, not only its leader or its statistics. */
+  readonly needsPersist: boolean
+}
+
+/** A counter at or above this is a wrapped negative number, not traffic. */
+const maxFlow = 2 ** 50
+
+/** Read access to the region cache, by key and by id. */
+export interface RegionLookup {
+  readonly count: number
+  byId(id: RegionId): RegionState | undefined
+  /** The region that holds `key`. */
+  byKey(key: Uint8Array): RegionState | undefined
+  /** The region before the one that holds `key`; `undefined` also when there is a gap between the two. */
+  previousByKey(key: Uint8Array): RegionState | undefined
+  /** Regions that overlap `[start, end)`. An empty `end` means no limit; a `limit` of 0 means all. */
+  scan(start: Uint8Array, end: Uint8Array, limit: number): RegionState[]
+  /** All regions that have a peer on the store, in key order. Scans every region. */
+  onStore(id: StoreId): RegionState[]
+  load(id: StoreId): StoreLoad
+  /** Regions whose leader is on the store. */
+  leadersOn(id: StoreId): RegionList
+  /** Regions that have a non-leader peer on the store. */
+  followersOn(id: StoreId): RegionList
+}
+
+/** The in-memory region cache: a mutable {@link RegionLookup}. */
+export class RegionsInfo implements RegionLookup {
+  readonly #tree = new RegionTree<RegionState>()
+  readonly #byId = new Map<RegionId, RegionState>()
+  readonly #former = new FormerRegions(this.#tree, this.#byId)
+  readonly #loads = new Map<StoreId, Mutable<StoreLoad>>()
+  readonly #leaders = new Map<StoreId, RegionSet>()
+  readonly #followers = new Map<StoreId, RegionSet>()
+
+  get count(): number {
+    return this.#tree.count
+  }
+
+  /** The regions used for client routing: every key that ever had a region still has one. */
+  get routes(): RegionRoutes {
+    return this.#former
+  }
+
+  byId(id: RegionId): RegionState | undefined {
+    return this.#byId.get(id)
+  }
+
+  byKey(key: Uint8Array): RegionState | undefined {
+    return this.#tree.find(key)
+  }
+
+  previousByKey(key: Uint8Array): RegionState | undefined {
+    return this.#tree.findPrevious(key)
+  }
+
+  scan(start: Uint8Array, end: Uint8Array, limit: number): RegionState[] {
+    return this.#tree.scan(start, end, limit)
+  }
+
+  onStore(id: StoreId): RegionState[] {
+    return this.scan(noKey, noKey, 0).filter(({ region }) => region.peers.some(({ storeId }) => storeId === id))
+  }
+
+  load(id: StoreId): StoreLoad {
+    return this.#loads.get(id) ?? noLoad
+  }
+
+  leadersOn(id: StoreId): RegionList {
+    return this.#leaders.get(id) ?? noRegions
+  }
+
+  followersOn(id: StoreId): RegionList {
+    return this.#followers.get(id) ?? noRegions
+  }
+
+  /**
+   * Adds a persisted region, which has no leader or statistics. It is ignored if it overlaps a region with a newer
+   * version.
+   */
+  restore(region: Region): void {
+    if (
+      this.#tree.scan(region.startKey, region.endKey, 0).some((old) => old.region.epoch.version > region.epoch.version)
+    )
+      return
+    this.#put({ ...unreported, region })
+  }
+
+  /**
+   * Applies a heartbeat that has passed {@link checkReport}.
+   * @throws StaleRegionError, in which case nothing is changed
+   */
+  report(report: RegionHeartbeat): AcceptedReport {
+    const { region } = report
+    const known = this.#byId.get(region.id)
+    this.#checkNotStale(report, known)
+    const state: RegionState = {
+      region,
+      leader: report.leader,
+      term: report.term,
+      downPeers: report.downPeers ?? [],
+      pendingPeers: report.pendingPeers ?? [],
+      flowSeconds: Math.max(0, (report.intervalEnd ?? 0) - (report.intervalStart ?? 0)),
+      bytesWritten: sanitizeFlow(report.bytesWritten),
+      keysWritten: sanitizeFlow(report.keysWritten),
+      bytesRead: sanitizeFlow(report.bytesRead),
+      keysRead: sanitizeFlow(report.keysRead),
+      ...sizeOf(report, known),
+      buckets: known?.buckets,
+    }
+    return {
+      state,
+      removed: this.#put(state),
+      needsPersist: known === undefined || regionChanged(known.region, region),
+    }
+  }
+
+  /**
+   * Removes a region until its next heartbeat. Clients are still routed to it. @returns false if the region is unknown
+   */
+  remove(id: RegionId): boolean {
+    const known = this.#byId.get(id)
+    if (known === undefined) return false
+    this.#tree.remove(known)
+    this.#byId.delete(id)
+    this.#updateStoreLoads(known, -1)
+    this.#former.replaced(known.region, [known])
+    return true
+  }
+
+  /** Keeps the newest version. @returns false when the region is unknown or has newer buckets */
+  reportBuckets(id: RegionId, buckets: RegionBuckets): boolean {
+    const known = this.#byId.get(id)
+    if (known === undefined || (known.buckets !== undefined && known.buckets.version >= buckets.version)) return false
+    this.#put({ ...known, buckets })
+    return true
+  }
+
+  #checkNotStale(report: RegionHeartbeat, known: RegionState | undefined): void {
+    const { region, term } = report
+    // Unsafe recovery creates regions that restart at version 1, and these are accepted. The only other region with
+    // that version is the very first, which covers all keys.
+    const wholeRange = region.startKey.length === 0 && region.endKey.length === 0
+    if (region.epoch.version === 1 && region.epoch.confVer === 1 && !wholeRange) return
+    const stale = (than: RegionState, reason: string) =>
+      new StaleRegionError(region.id, region.epoch, than.region.id, than.region.epoch, reason)
+    for (const other of this.#tree.scan(region.startKey, region.endKey, 0)) {
+      if (other.region.epoch.version > region.epoch.version)
+        throw stale(other, 'an overlapping region has a newer version')
+    }
+    if (known === undefined) return
+    if (known.region.epoch.version > region.epoch.version) throw stale(known, 'its version decreased')
+    if (known.region.epoch.confVer > region.epoch.confVer) throw stale(known, 'its conf_ver decreased')
+    if (term > 0 && term < known.term) throw stale(known, `its term decreased from ${known.term} to ${term}`)
+  }
+
+  #put(state: RegionState): RegionState[] {
+    const known = this.#byId.get(state.region.id)
+    if (known !== undefined) {
+      this.#tree.remove(known)
+      this.#updateStoreLoads(known, -1)
+    }
+    const removed = this.#tree.replace(state)
+    for (const old of removed) {
+      this.#byId.delete(old.region.id)
+      this.#updateStoreLoads(old, -1)
+    }
+    this.#byId.set(state.region.id, state)
+    this.#updateStoreLoads(state, 1)
+    const hasMoved = known !== undefined && !isSameRange(known.region, state.region)
+    this.#former.replaced(state.region, hasMoved ? [known, ...removed] : removed)
+    return removed
+  }
+
+  #updateStoreLoads(state: RegionState, sign: 1 | -1): void {
+    for (const { storeId } of state.region.peers) {
+      const load = this.#mutableLoad(storeId)
+      load.regionCount += sign
+      load.regionSizeMiB += sign * state.approximateSizeMiB
+      const lists = state.leader?.storeId === storeId ? this.#leaders : this.#followers
+      let list = lists.get(storeId)
+      if (list === undefined) {
+        list = new RegionSet()
+        lists.set(storeId, list)
+      }
+      if (sign > 0) list.add(state.region.id)
+      else list.delete(state.region.id)
+    }
+    if (state.leader !== undefined) {
+      const load = this.#mutableLoad(state.leader.storeId)
+      load.leaderCount += sign
+      load.leaderSizeMiB += sign * state.approximateSizeMiB
+    }
+    for (const { storeId } of state.pendingPeers) this.#mutableLoad(storeId).pendingPeerCount += sign
+  }
+
+  #mutableLoad(id: StoreId): Mutable<StoreLoad> {
+    let load = this.#loads.get(id)
+    if (load === undefined) {
+      load = { ...noLoad }
+      this.#loads.set(id, load)
+    }
+    return load
+  }
+}
+
+type Mutable<T> = { -readonly [K in keyof T]: T[K] }
+
+const noKey = new Uint8Array(0)
+const noRegions = new RegionSet()
+const noLoad: StoreLoad = { regionCount: 0, regionSizeMiB: 0, leaderCount: 0, leaderSizeMiB: 0, pendingPeerCount: 0 }
+const unreported: Omit<RegionState, 'region'> = {
+  leader: undefined,
+  term: 0,
+  downPeers: [],
+  pendingPeers: [],
+  flowSeconds: 0,
+  bytesWritten: 0,
+  keysWritten: 0,
+  bytesRead: 0,
+  keysRead: 0,
+  approximateSizeMiB: 0,
+  approximateKeyCount: 0,
+  buckets: undefined,
+}
+
+/** @throws InvalidRegionError if the heartbeat is malformed */
+export function checkReport({ region, leader }: RegionHeartbeat): void {
+  const check = (condition: boolean, reason: string) => {
+    if (!condition) throw new InvalidRegionError(region.id, reason)
+  }
+  check(region.id > 0, 'the region id is zero')
+  check(region.peers.length > 0, 'the region has no peers')
+  check(leader.id > 0, 'the region has no leader')
+  check(
+    region.endKey.length === 0 || compareBytes(region.startKey, region.endKey) < 0,
+    'the key range of the region is empty',
+  )
+}
+
+function sanitizeFlow(flow: number): number {
+  return flow >= maxFlow ? 0 : flow
+}
+
+/**
+ * The approximate size and key count. A store that has scanned the region reports both. A new leader only estimates the
+ * size from disk usage and reports zero keys. Such an estimate does not replace scanned values unless the region has
+ * split or merged since, and a missing size (0) never does. An empty region counts as 1 MiB.
+ */
+function sizeOf(
+  { region, approximateSizeBytes, approximateKeyCount }: RegionHeartbeat,
+  known: RegionState | undefined,
+): Pick<RegionState, 'approximateSizeMiB' | 'approximateKeyCount'> {
+  const isEstimate = approximateKeyCount === 0 && approximateSizeBytes >= MiB(1)
+  const wasScanned = known !== undefined && known.approximateKeyCount > 0
+  const isSame = known?.region.epoch.version === region.epoch.version
+  if (known !== undefined && (approximateSizeBytes === 0 || (isEstimate && wasScanned && isSame))) {
+    const { approximateSizeMiB, approximateKeyCount } = known
+    return { approximateSizeMiB: Math.max(1, approximateSizeMiB), approximateKeyCount }
+  }
+  return { approximateSizeMiB: Math.max(1, Math.floor(approximateSizeBytes / MiB(1))), approximateKeyCount }
+}
+
+function isSameRange(left: Region, right: Region): boolean {
+  return equalBytes(left.startKey, right.startKey) && equalBytes(left.endKey, right.endKey)
+}
+
+function regionChanged(known: Region, region: Region): boolean {
+  return (
+    region.epoch.version !== known.epoch.version ||
+    region.epoch.confVer !== known.epoch.confVer ||
+    region.peers.length !== known.peers.length
+  )
+}

@@ -1,0 +1,488 @@
+import {
+  type Clock,
+  type Counter,
+  checkArgument,
+  type Instant,
+  is,
+  type PeerId,
+  type Random,
+  type RegionId,
+  type StoreId,
+  type Telemetry,
+  type Timer,
+} from '@stratakv/core'
+import { isId, isIds } from '../argument-checks.ts'
+import type { Metadata } from '../metadata.ts'
+import type { PersistedValues } from '../persisted-values.ts'
+import type { RegionState } from '../region-state.ts'
+import type { AcceptedReport, RegionLookup } from '../regions-info.ts'
+import type { SerialQueue } from '../serial-queue.ts'
+import { storeLimit } from '../stores.ts'
+import { CheckerController } from './checker-controller.ts'
+import { RegionFlows } from './flow/region-flows.ts'
+import { HeartbeatStreams } from './heartbeat-streams.ts'
+import { LiveView, type StoreLookup } from './live-view.ts'
+import { mergePlan } from './merge-checker.ts'
+import { Operator, type OperatorRecord } from './operator.ts'
+import { OperatorController } from './operator-controller.ts'
+import { buildSteps, type OperatorKind, type OperatorPlan, storesNeedingPeers } from './operator-plan.ts'
+import type { RegionLabels } from './placement/region-label.ts'
+import type { RuleManager } from './placement/rule-manager.ts'
+import type { PlacementConfig } from './placement-config.ts'
+import type { PlacementSettings } from './placement-settings.ts'
+import { isHealthyAndReplicated, placementOf, storeIds } from './region-health.ts'
+import { RegionPatrol } from './region-patrol.ts'
+import { RegionScatterer } from './region-scatterer.ts'
+import type { OperatorQuota } from './scheduler-controller.ts'
+import { SchedulerSet } from './scheduler-set.ts'
+import { leaderCandidates } from './store-filters.ts'
+import { moveCost, StoreLimits, type StoreLimitType } from './store-limit.ts'
+import { StoreStability } from './store-stability.ts'
+
+export interface CoordinatorDeps {
+  readonly clock: Clock
+  readonly random: Random
+  readonly telemetry: Telemetry
+  readonly regions: RegionLookup
+  readonly stores: StoreLookup
+  readonly rules: RuleManager
+  readonly labels: RegionLabels
+  readonly ids: {
+    /** Returns the first of `count` consecutive ids, or `undefined` if a new window must be persisted first. */
+    tryAllocate(count: number): number | undefined
+    allocate(count: number): Promise<number>
+  }
+  /** Persists the active schedulers and their settings. */
+  readonly metadata: Metadata
+  readonly values: PersistedValues
+  readonly queue: SerialQueue
+  supportsJointConsensus(): boolean
+}
+
+/** Interval between rounds (PD's push interval). A round resends unfinished steps and checks a batch of regions. */
+const roundMs = 500
+/**
+ * A restarted store gets leaders immediately, even after two restarts. A store that keeps flapping must stay up for a
+ * minute, and longer each time.
+ */
+const stabilityOptions = { toleratedFlaps: 2, waitMs: 60_000, maxWaitMs: 600_000 }
+/**
+ * After startup, scheduling waits until this fraction of the regions has sent a heartbeat, or until the timeout. A
+ * region that has not reported yet is not lost.
+ */
+const preparedRatio = 0.9
+const prepareTimeoutMs = 300_000
+
+/**
+ * Runs the checkers and schedulers, applies the schedule and store limits to their plans, and dispatches the resulting
+ * operators to region leaders. It is active, and holds a timer, only while at least one store has a heartbeat stream.
+ */
+export class Coordinator {
+  readonly streams: HeartbeatStreams
+  readonly operators: OperatorController
+  /** The schedulers that balance the cluster or keep stores free of leaders. */
+  readonly schedulers: SchedulerSet
+  /** The checkers, which inspect individual regions. */
+  readonly checkers: CheckerController
+  /** Selects the regions to check in each round. */
+  readonly patrol: RegionPatrol
+  /** The traffic of regions and stores. */
+  readonly flows: RegionFlows
+  readonly #deps: CoordinatorDeps
+  readonly #settings: PlacementSettings
+  readonly #limits: StoreLimits
+  readonly #view: LiveView
+  readonly #scatter = new RegionScatterer()
+  readonly #stability = new StoreStability(stabilityOptions)
+  readonly #startedAt: Instant
+  readonly #checks: Counter
+  readonly #limitCosts: Counter
+  #isPrepared = false
+  #roundAt: Instant
+  #timer: Timer | undefined
+  #isClosed = false
+
+  constructor(deps: CoordinatorDeps, settings: PlacementSettings) {
+    const { clock, telemetry, stores, regions } = deps
+    this.#deps = deps
+    this.#settings = settings
+    this.#startedAt = clock.now()
+    this.#roundAt = this.#startedAt
+    this.flows = new RegionFlows(() => regions.count)
+    this.operators = new OperatorController(telemetry)
+    this.checkers = new CheckerController(clock)
+    this.patrol = new RegionPatrol(clock)
+    this.streams = new HeartbeatStreams(clock, () => this.#arm())
+    this.#limits = new StoreLimits((id, flow) => {
+      const record = stores.get(id)
+      return record === undefined ? 0 : storeLimit(record, flow, settings.current)
+    })
+    this.#view = new LiveView(
+      {
+        clock,
+        stores,
+        regions,
+        rules: deps.rules,
+        labels: deps.labels,
+        operators: this.operators,
+        limits: this.#limits,
+        streams: this.streams,
+        flows: this.flows,
+        stability: this.#stability,
+        isLeaderTransferPaused: (id) => this.schedulers?.isLeaderTransferPaused(id) ?? false,
+      },
+      settings,
+    )
+    this.#checks = telemetry.counter({
+      name: 'pd_checker_event_count',
+      help: 'Regions that needed an operator, by checker and outcome.',
+      labels: ['type', 'name'],
+    })
+    this.#limitCosts = telemetry.counter({
+      name: 'pd_schedule_store_limit_cost',
+      help: 'Store limit tokens consumed by adding and removing replicas. A large replica costs 1000.',
+      labels: ['store', 'limit_type'],
+    })
+    this.schedulers = new SchedulerSet({
+      ...deps,
+      view: this.#view,
+      quotaOf: (kind, maxRunning) => this.#quotaOf(kind, maxRunning),
+      onPausedStores: () => this.#view.refresh(),
+      // A plan that waits for ids does not count as influence yet. Another one could move the same replica or leader again.
+      start: (plan) => this.#view.reservedCount === 0 && this.#tryStart([plan]),
+    })
+  }
+
+  /** Handles an accepted region heartbeat. */
+  onRegionHeartbeat({ state, removed }: AcceptedReport): void {
+    const now = this.#deps.clock.now()
+    this.#view.refresh()
+    this.flows.record(state)
+    for (const { region } of removed) {
+      this.flows.remove(region.id)
+      this.operators.onRegionRemoved(region.id, state.region.id, now)
+    }
+    const operator = this.operators.report(state, now)
+    if (operator?.isRunning) {
+      this.#send(operator)
+      // The other operator of the merge may have waited for this step.
+      if (operator.partner?.step?.type === 'merge-into') this.#send(operator.partner)
+      return
+    }
+    if (!this.#canSchedule()) return
+    this.#check(state)
+    // An operator has finished, so the next one can start without waiting for the next round.
+    if (operator !== undefined) this.schedulers.run(operator)
+    else if (state.leader !== undefined) this.schedulers.onNewLeader(state.leader.storeId)
+  }
+
+  /** True when the store of the region's leader has a heartbeat stream. */
+  canDispatch(id: RegionId): boolean {
+    const state = this.#deps.regions.byId(id)
+    return state !== undefined && this.#view.hasLeaderStream(state)
+  }
+
+  /** True if the region has all its replicas and they have caught up. */
+  isReplicated(state: RegionState): boolean {
+    this.#view.refresh()
+    return isHealthyAndReplicated(state, this.#view)
+  }
+
+  /** Checks these regions immediately instead of on their next heartbeat. */
+  checkNow(ids: readonly RegionId[]): void {
+    checkArgument('ids', ids, isIds)
+    this.#view.refresh()
+    if (!this.#canSchedule()) return
+    for (const id of ids) {
+      const state = this.#deps.regions.byId(id)
+      if (state !== undefined) this.#check(state)
+    }
+  }
+
+  /** Records that these regions are about to result from a split, so that they are not merged for a while. */
+  onSplitRequested(ids: readonly RegionId[]): void {
+    this.#view.recordSplit(ids)
+  }
+
+  /** Spreads regions evenly over the stores, within `group`. @returns the regions that cannot be moved now */
+  scatter(ids: readonly RegionId[], group: string): RegionId[] {
+    checkArgument('ids', ids, isIds)
+    checkArgument('group', group, is.string)
+    this.#view.refresh()
+    return ids.filter((id) => {
+      const state = this.#deps.regions.byId(id)
+      if (state === undefined) return true
+      const result = this.#scatter.plan(state, group, this.#view)
+      if (result === 'in-place') return false
+      return result === 'unfit' || !this.#tryStart([result])
+    })
+  }
+
+  /**
+   * Starts a split operator. @returns false if the leader has no heartbeat stream, or the region already has an
+   * operator
+   */
+  split(id: RegionId, policy: 'scan' | 'approximate' | 'use-keys', keys: readonly Uint8Array[]): boolean {
+    checkArgument('id', id, isId)
+    checkArgument('policy', policy, is.oneOf('scan', 'approximate', 'use-keys'))
+    checkArgument('keys', keys, is.arrayOf(is.bytes))
+    return this.#startAdminOperator(id, (state) => [
+      {
+        ...unchanged(state),
+        reason: 'region-splitter',
+        last: { type: 'split-region', from: state.region, policy, keys },
+      },
+    ])
+  }
+
+  /**
+   * Moves a region's voters to these stores, and its leader to `leader`.
+   * @param wantedLearners target stores of the learners. By default, learners stay on the stores that get no voter.
+   * @returns as {@link Coordinator.split}
+   */
+  relocate(
+    id: RegionId,
+    reason: string,
+    voters: readonly StoreId[],
+    leader?: StoreId,
+    wantedLearners?: readonly StoreId[],
+  ): boolean {
+    checkArgument('id', id, isId)
+    checkArgument('reason', reason, is.string)
+    checkArgument('voters', voters, isIds)
+    checkArgument('leader', leader, is.optional(isId))
+    checkArgument('wantedLearners', wantedLearners, is.optional(isIds))
+    return this.#startAdminOperator(id, (state) => {
+      const current = unchanged(state).learners?.filter((storeId) => !voters.includes(storeId)) ?? []
+      const learners = wantedLearners ?? current
+      const leaders = leaderCandidates(this.#view, voters, state.region)
+      return [{ reason, kind: 'admin', state, voters, learners, leaders, ...(leader !== undefined && { leader }) }]
+    })
+  }
+
+  /** Merges a region into an adjacent region. @returns as {@link Coordinator.split} */
+  merge(sourceId: RegionId, targetId: RegionId): boolean {
+    checkArgument('sourceId', sourceId, isId)
+    checkArgument('targetId', targetId, isId)
+    const target = this.#deps.regions.byId(targetId)
+    if (target === undefined || this.#view.hasOperator(targetId)) return false
+    return this.#startAdminOperator(sourceId, (source) => {
+      const plan = mergePlan(source, target, this.#view)
+      return [plan.source, plan.target]
+    })
+  }
+
+  /** The region's running operator, or its last one if that finished within ten minutes. */
+  record(id: RegionId): OperatorRecord | undefined {
+    return this.operators.record(id, this.#deps.clock.now())
+  }
+
+  /** The running operators, then those that finished within ten minutes, newest first. */
+  records(): OperatorRecord[] {
+    return this.operators.records(this.#deps.clock.now())
+  }
+
+  /** Cancels the operator of a region. @returns false when there is none */
+  cancel(id: RegionId): boolean {
+    checkArgument('id', id, isId)
+    const operator = this.operators.running(id)
+    if (operator === undefined) return false
+    this.operators.cancel(operator, 'requested by the user', this.#deps.clock.now())
+    return true
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.streams.closeAll()
+  }
+
+  #startAdminOperator(id: RegionId, plan: (state: RegionState) => readonly OperatorPlan[]): boolean {
+    this.#view.refresh()
+    const state = this.#deps.regions.byId(id)
+    if (state === undefined || this.#view.hasOperator(id) || !this.#view.hasLeaderStream(state)) return false
+    return this.#tryStart(plan(state))
+  }
+
+  #arm(): void {
+    if (this.#isClosed || this.streams.count === 0) {
+      this.#timer?.cancel()
+      this.#timer = undefined
+      return
+    }
+    const { clock } = this.#deps
+    const roundInMs = this.#roundAt + roundMs - clock.now()
+    this.#timer ??= clock.after(Math.max(1, Math.min(roundInMs, this.schedulers.dueInMs())), () => {
+      this.#timer = undefined
+      if (clock.now() - this.#roundAt >= roundMs) this.#round()
+      if (this.#canSchedule()) this.schedulers.run()
+      this.#arm()
+    })
+  }
+
+  #round(): void {
+    const { clock, stores } = this.#deps
+    this.#roundAt = clock.now()
+    this.#view.refresh()
+    for (const { id, state } of this.#view.stores) this.#stability.observe(id, state === 'Up', this.#roundAt)
+    // The observations above may have changed which stores are stable, so invalidate the cached views.
+    this.#view.refresh()
+    const isStoreAvailable = (id: number) => {
+      const record = stores.get(id)
+      const state = record && stores.stateName(record)
+      return state === 'Up' || state === 'Disconnected' || state === 'Offline'
+    }
+    for (const command of this.operators.poll(clock.now(), isStoreAvailable)) this.streams.send(command)
+    if (!this.#canSchedule()) return
+    for (const state of this.patrol.next(this.#deps.regions)) if (this.#check(state)) this.patrol.workFound()
+  }
+
+  #canSchedule(): boolean {
+    if (this.streams.count === 0) return false
+    this.#isPrepared ||= this.#checkPrepared()
+    return this.#isPrepared
+  }
+
+  #checkPrepared(): boolean {
+    if (this.#deps.clock.now() - this.#startedAt >= prepareTimeoutMs) return true
+    const leaderCount = this.#view.stores.reduce((sum, { load }) => sum + load.leaderCount, 0)
+    return leaderCount >= this.#deps.regions.count * preparedRatio
+  }
+
+  /**
+   * Runs the checkers on a region and starts their operators if the limits allow. @returns true if the region needs an
+   * operator
+   */
+  #check(state: RegionState): boolean {
+    if (this.#view.hasOperator(state.region.id) || !this.#view.hasLeaderStream(state)) return false
+    const isEarly = this.#deps.clock.now() - this.#startedAt < this.#settings.current.splitMergeIntervalMs
+    const found = this.checkers.check(state, this.#view, !isEarly && this.#quotaOf('merge').freeSlots >= 2)
+    if (found === undefined) return false
+    const { checker, plans } = found
+    const isWithinLimit = this.#quotaOf(plans[0]!.kind).freeSlots >= plans.length
+    const isStarted = isWithinLimit && this.#tryStart(plans)
+    this.#checks.add(1, `${checker.replace('-', '_')}_checker`, isStarted ? 'new-operator' : 'exceed-limit')
+    return true
+  }
+
+  #quotaOf(kind: OperatorKind, maxRunning?: number): OperatorQuota {
+    const config = this.#settings.current
+    const limits: Partial<Record<OperatorKind, keyof PlacementConfig & `${string}Limit`>> = {
+      leader: 'leaderScheduleLimit',
+      region: 'regionScheduleLimit',
+      replica: 'replicaScheduleLimit',
+      merge: 'mergeScheduleLimit',
+      'hot-region': 'hotRegionScheduleLimit',
+    }
+    const option = limits[kind]
+    const isExplicit = option !== undefined && this.#settings.isSet(option)
+    const runningCount = this.#view.countOf(kind)
+    if (!isExplicit && maxRunning !== undefined) {
+      return { limit: maxRunning, runningCount, freeSlots: maxRunning - runningCount }
+    }
+    const limit = option === undefined ? Number.POSITIVE_INFINITY : config[option]
+    return { limitKey: `${kind}-schedule-limit`, limit, runningCount, freeSlots: limit - runningCount }
+  }
+
+  /**
+   * Starts a set of related operators, immediately or once ids for their new peers are allocated.
+   * @returns false if a store limit prevents it, or nothing needs to change
+   */
+  #tryStart(plans: readonly OperatorPlan[]): boolean {
+    if (!plans.every((plan) => this.#fitsLimits(plan))) return false
+    const counts = plans.map((plan) => storesNeedingPeers(plan).length)
+    const count = counts.reduce((sum, each) => sum + each, 0)
+    const first = count === 0 ? 0 : this.#deps.ids.tryAllocate(count)
+    if (first !== undefined) return this.#start(plans, first)
+    for (const { state, kind } of plans) this.#view.reserve(state.region.id, kind)
+    const release = () => {
+      for (const { state } of plans) this.#view.release(state.region.id)
+    }
+    this.#deps.ids.allocate(count).then(
+      (taken) => {
+        release()
+        this.#view.refresh()
+        // The plan is only valid if the region has not changed in the meantime.
+        const fresh = plans.map((plan) => ({ ...plan, state: this.#unchangedSince(plan.state) }))
+        const current = fresh.filter((plan): plan is OperatorPlan => plan.state !== undefined)
+        if (!this.#isClosed && current.length === plans.length) this.#start(current, taken)
+      },
+      // Other callers will see the write error. A later heartbeat retries.
+      release,
+    )
+    return true
+  }
+
+  #unchangedSince({ region, leader }: RegionState): RegionState | undefined {
+    const now = this.#deps.regions.byId(region.id)
+    const isSame =
+      now?.region.epoch.confVer === region.epoch.confVer &&
+      now.region.epoch.version === region.epoch.version &&
+      now.leader?.id === leader?.id
+    return isSame && !this.#view.hasOperator(region.id) ? now : undefined
+  }
+
+  #start(plans: readonly OperatorPlan[], firstId: PeerId): boolean {
+    const { clock } = this.#deps
+    const now = clock.now()
+    const joint = this.#settings.current.enableJointConsensus && this.#deps.supportsJointConsensus()
+    let nextId = firstId
+    const operators = plans.map((plan) => {
+      const ids = storesNeedingPeers(plan).map(() => nextId++)
+      return new Operator(plan, buildSteps(plan, ids, joint), now, clock.unixMs())
+    })
+    if (operators.some(({ steps }) => steps.length === 0)) return false
+    const [source, target] = operators
+    if (source !== undefined && target !== undefined) {
+      source.partner = target
+      target.partner = source
+    }
+    for (const operator of operators) {
+      this.#charge(operator, now)
+      this.operators.start(operator)
+      // Steps may already be complete in the last reported state, for example if the leader is already in place.
+      this.operators.report(operator.state, now)
+    }
+    for (const operator of operators) this.#send(operator)
+    this.#view.refresh()
+    return true
+  }
+
+  #fitsLimits({ state, voters, learners = [] }: OperatorPlan): boolean {
+    const sizeMiB = state.approximateSizeMiB
+    const targetStores = [...voters, ...learners]
+    const currentStores = storeIds(state.region.peers)
+    return (
+      targetStores.every(
+        (id) => currentStores.includes(id) || this.#view.isWithinStoreLimit(id, 'add-peer', sizeMiB),
+      ) &&
+      // The remove-peer limit applies only to stores that are up.
+      currentStores.every(
+        (id) =>
+          targetStores.includes(id) ||
+          this.#view.store(id)?.state !== 'Up' ||
+          this.#view.isWithinStoreLimit(id, 'remove-peer', sizeMiB),
+      )
+    )
+  }
+
+  #charge(operator: Operator, now: Instant): void {
+    const { gained, lost } = operator.moves()
+    const consume = (id: StoreId, flow: StoreLimitType) => {
+      this.#limits.take(id, flow, operator.sizeMiB, now)
+      this.#limitCosts.add(moveCost(operator.sizeMiB), id.toString(), flow)
+    }
+    for (const id of gained) consume(id, 'add-peer')
+    for (const id of lost) consume(id, 'remove-peer')
+  }
+
+  #send(operator: Operator): void {
+    if (!operator.isRunning) return
+    const command = operator.nextCommand(this.#deps.clock.now())
+    if (command !== undefined) this.streams.send(command)
+  }
+}
+
+/** A plan that leaves the peers as they are. */
+function unchanged(state: RegionState): Omit<OperatorPlan, 'reason'> {
+  return { kind: 'admin', state, ...placementOf(state), leaders: [] }
+}

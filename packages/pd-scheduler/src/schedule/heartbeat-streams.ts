@@ -1,0 +1,115 @@
+import {
+  type Clock,
+  ClosedError,
+  type RegionHeartbeat,
+  type RegionHeartbeats,
+  type RegionOperator,
+  type StoreId,
+} from '@stratakv/core'
+
+/** Maximum number of queued operator steps per store. Further ones are dropped and resent later. */
+export const maxQueuedOperators = 1024
+
+/** The stream on which a store receives operator steps. */
+export interface HeartbeatStream {
+  readonly storeId: StoreId
+  /** Unbinds the stream. Idempotent. */
+  close(): void
+  /** True once the stream was closed or replaced by a newer stream of the same store. */
+  readonly isReplaced: boolean
+}
+
+/**
+ * Sends each operator step to the store of the region's leader, if that store has a heartbeat stream. Only a store's
+ * newest stream is used.
+ */
+export class HeartbeatStreams {
+  readonly #streams = new Map<StoreId, { readonly deliver: (operator: RegionOperator) => boolean }>()
+  /** When the stream of a store was closed, in Unix ms. Only for stores that have no open stream. */
+  readonly #closedAtMs = new Map<StoreId, number>()
+  readonly #clock: Clock
+  readonly #onChange: () => void
+
+  /** @param onChange called when a stream was opened or closed */
+  constructor(clock: Clock, onChange: () => void) {
+    this.#clock = clock
+    this.#onChange = onChange
+  }
+
+  get count(): number {
+    return this.#streams.size
+  }
+
+  hasStream(id: StoreId): boolean {
+    return this.#streams.has(id)
+  }
+
+  /** True when the store's stream was closed after this time (Unix ms): most likely the store has stopped. */
+  wasClosedAfter(id: StoreId, unixMs: number): boolean {
+    return (this.#closedAtMs.get(id) ?? Number.NEGATIVE_INFINITY) > unixMs
+  }
+
+  /** @param deliver returns false if its queue is full; the step is then dropped */
+  open(id: StoreId, deliver: (operator: RegionOperator) => boolean): HeartbeatStream {
+    const stream = { deliver }
+    const streams = this.#streams
+    streams.set(id, stream)
+    this.#closedAtMs.delete(id)
+    this.#onChange()
+    return {
+      storeId: id,
+      get isReplaced() {
+        return streams.get(id) !== stream
+      },
+      close: () => {
+        if (streams.get(id) !== stream) return
+        streams.delete(id)
+        this.#closedAtMs.set(id, this.#clock.unixMs())
+        this.#onChange()
+      },
+    }
+  }
+
+  /** @returns false if the store has no stream or its queue is full */
+  send(operator: RegionOperator): boolean {
+    return this.#streams.get(operator.targetPeer.storeId)?.deliver(operator) ?? false
+  }
+
+  closeAll(): void {
+    this.#streams.clear()
+    this.#onChange()
+  }
+}
+
+/** A heartbeat stream for an in-process store. Operator steps are delivered in order and always asynchronously. */
+export function localHeartbeats(
+  streams: HeartbeatStreams,
+  storeId: StoreId,
+  onOperator: (operator: RegionOperator) => void,
+  report: (heartbeat: RegionHeartbeat) => Promise<void>,
+): RegionHeartbeats {
+  const waiting: RegionOperator[] = []
+  let isClosed = false
+  let isScheduled = false
+  const flush = () => {
+    isScheduled = false
+    for (const operator of waiting.splice(0)) if (!isClosed && !stream.isReplaced) onOperator(operator)
+  }
+  const stream = streams.open(storeId, (operator) => {
+    if (waiting.length >= maxQueuedOperators) return false
+    waiting.push(operator)
+    if (!isScheduled) queueMicrotask(flush)
+    isScheduled = true
+    return true
+  })
+  return {
+    async report(heartbeat) {
+      if (isClosed) throw new ClosedError('region heartbeats')
+      await report(heartbeat)
+    },
+    close() {
+      isClosed = true
+      stream.close()
+    },
+  }
+}

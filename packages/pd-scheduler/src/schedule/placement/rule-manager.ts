@@ -1,0 +1,215 @@
+import { type Clock, checkArgument, compareBytes, is } from '@stratakv/core'
+import { PdLimitError } from '../../errors.ts'
+import type { Metadata, MetadataChange } from '../../metadata.ts'
+import { encodeJson, metadataKeys, type PersistedValues } from '../../persisted-values.ts'
+import type { SerialQueue } from '../../serial-queue.ts'
+import type { StoreRecord } from '../../stores.ts'
+import type { PlacementConfig } from '../placement-config.ts'
+import type { PlacementSettings } from '../placement-settings.ts'
+import { encodingProblem } from './encoded-key.ts'
+import { allowsStore, type PlacementRule } from './placement-rule.ts'
+import {
+  groupJson,
+  InvalidPlacementRuleError,
+  type RuleGroupJson,
+  type RuleJson,
+  readGroup,
+  readRule,
+  ruleJson,
+} from './rule-format.ts'
+import { RuleIndex, type RuleSet, ruleKey } from './rule-set.ts'
+
+export interface RuleManagerDeps {
+  readonly clock: Clock
+  readonly metadata: Metadata
+  readonly values: PersistedValues
+  readonly queue: SerialQueue
+  readonly settings: PlacementSettings
+  /** The stores without tombstones. */
+  stores(): readonly StoreRecord[]
+  /** Called after a change that may affect regions from this key on. */
+  onChange(startKey: Uint8Array): void
+}
+
+/** The persisted marker for a removed default rule. */
+interface RemovedRule {
+  readonly isRemoved: true
+}
+
+/** The rules derived from the persisted rules and the options. */
+interface EffectiveRules {
+  readonly config: PlacementConfig
+  readonly set: RuleSet
+  readonly index: RuleIndex
+}
+
+/** Maximum number of rules per cluster. */
+const maxRules = 10_000
+
+const defaultKey = ruleKey('pd', 'default')
+
+/**
+ * Manages and persists the cluster's placement rules.
+ *
+ * The rule `pd/default` exists from the start. Its count, location labels and isolation level mirror the options
+ * `max-replicas`, `location-labels` and `isolation-level`: changing either side changes the other. With the role
+ * `leader`, its count is always 1.
+ */
+export class RuleManager {
+  readonly #deps: RuleManagerDeps
+  /** Contains the default rule only if a user has changed more than its mirrored options. */
+  #saved: RuleSet
+  #isDefaultRemoved: boolean
+  #effective: EffectiveRules | undefined
+
+  /** @throws MetadataValueError, RuleCoverageError if the persisted rules are invalid */
+  constructor(deps: RuleManagerDeps) {
+    const { values } = deps
+    this.#deps = deps
+    const rules = values.decodeAll(metadataKeys.placementRulePrefix, decodeRule)
+    const groups = values.decodeAll(metadataKeys.ruleGroupPrefix, (json: RuleGroupJson) => readGroup(json))
+    this.#isDefaultRemoved = rules.includes(undefined)
+    this.#saved = {
+      rules: new Map(rules.filter((rule) => rule !== undefined).map((rule) => [ruleKey(rule.groupId, rule.id), rule])),
+      groups: new Map(groups.map((group) => [group.id, group])),
+    }
+    this.#refresh()
+  }
+
+  /** False if a user has removed the default rule. Its mirrored options then have no effect. */
+  get hasDefault(): boolean {
+    return !this.#isDefaultRemoved
+  }
+
+  /** All rules and groups. */
+  get set(): RuleSet {
+    return this.#refresh().set
+  }
+
+  /** The rules that apply to each key. While `enable-placement-rules` is off, this is the default rule alone. */
+  get index(): RuleIndex {
+    return this.#refresh().index
+  }
+
+  /**
+   * Changes rules and groups atomically. Resolves when the change is saved.
+   * @param edit derives the new set from the current one. It may be called twice.
+   * @throws InvalidPlacementRuleError, RuleCoverageError, InvalidPlacementConfigError, PdLimitError
+   */
+  async change(edit: (effective: RuleSet) => RuleSet): Promise<void> {
+    checkArgument('edit', edit, is.function)
+    const { settings, queue } = this.#deps
+    const requested = edit(this.set)
+    this.#check(requested)
+    const rule = requested.rules.get(defaultKey)
+    // Change the options first. After a crash here, the rule still agrees with them, because it is derived from them.
+    if (rule !== undefined && !isSame(configuredFields(rule), configuredFields(defaultRule(settings.current)))) {
+      const { count: maxReplicas, locationLabels, isolationLevel } = rule
+      await settings.change({ maxReplicas, locationLabels, isolationLevel })
+    }
+    return queue.run(() => this.#save(edit(this.set)))
+  }
+
+  async #save(requested: RuleSet): Promise<void> {
+    this.#check(requested)
+    const before = this.set
+    const rules = new Map(
+      [...requested.rules].map(([key, rule]) => [key, this.#withVersion(rule, before.rules.get(key))]),
+    )
+    const keys = new Set([...before.rules.keys(), ...rules.keys()])
+    const changed = [...keys].filter((key) => before.rules.get(key) !== rules.get(key))
+    const isDefaultRemoved = !rules.has(defaultKey)
+    const commit = changed.map((key): MetadataChange => {
+      const rule = rules.get(key)
+      const removed: RemovedRule | undefined = key === defaultKey ? { isRemoved: true } : undefined
+      const value = rule === undefined ? removed : ruleJson(rule)
+      const { groupId, id } = (rule ?? before.rules.get(key))!
+      return { key: metadataKeys.placementRule(groupId, id), value: value && encodeJson(value) }
+    })
+    for (const id of new Set([...before.groups.keys(), ...requested.groups.keys()])) {
+      const group = requested.groups.get(id)
+      if (isSame(group, before.groups.get(id))) continue
+      commit.push({ key: metadataKeys.ruleGroup(id), value: group && encodeJson(groupJson(group)) })
+    }
+    if (commit.length > 0) await this.#deps.metadata.commit(commit)
+    this.#saved = { rules, groups: requested.groups }
+    this.#isDefaultRemoved = isDefaultRemoved
+    this.#effective = undefined
+    this.#deps.onChange(firstKey(changed.flatMap((key) => [before.rules.get(key), rules.get(key)])))
+  }
+
+  /** Returns the old rule if nothing has changed, otherwise the new one with its version and creation time set. */
+  #withVersion(rule: PlacementRule, old: PlacementRule | undefined): PlacementRule {
+    if (old === undefined) return { ...rule, version: 0, createdAt: Math.floor(this.#deps.clock.unixMs() / 1000) }
+    const { version, createdAt } = old
+    return isSame(ruleJson({ ...rule, version, createdAt }), ruleJson(old))
+      ? old
+      : { ...rule, version: version + 1, createdAt }
+  }
+
+  #check(requested: RuleSet): void {
+    if (requested.rules.size > maxRules) throw new PdLimitError('placement rules', maxRules, requested.rules.size)
+    const before = this.set
+    for (const [key, rule] of requested.rules) if (before.rules.get(key) !== rule) this.#checkRule(rule)
+    new RuleIndex(requested)
+  }
+
+  #checkRule(rule: PlacementRule): void {
+    const { keyType } = this.#deps.settings.current
+    for (const [name, key] of [['start', rule.startKey] as const, ['end', rule.endKey] as const]) {
+      const problem = keyType === 'raw' || key.length === 0 ? undefined : encodingProblem(key)
+      if (problem !== undefined)
+        throw new InvalidPlacementRuleError(`${name} key should be encoded in ${keyType} mode: ${problem}`)
+    }
+    const stores = this.#deps.stores()
+    if (stores.length > 0 && !stores.some(({ meta }) => allowsStore(rule, meta.labels))) {
+      throw new InvalidPlacementRuleError(`rule '${rule.id}' from rule group '${rule.groupId}' can not match any store`)
+    }
+  }
+
+  /** Rebuilds the set and its index if the rules or the options have changed. */
+  #refresh(): EffectiveRules {
+    const config = this.#deps.settings.current
+    if (this.#effective?.config !== config) {
+      const defaults = defaultRule(config)
+      const rules = new Map(this.#saved.rules)
+      const rule = { ...(rules.get(defaultKey) ?? defaults), ...configuredFields(defaults) }
+      // The options change independently of the rules, also between restarts, and must never make the rules invalid.
+      if (!this.#isDefaultRemoved) rules.set(defaultKey, rule.role === 'leader' ? { ...rule, count: 1 } : rule)
+      const set = { rules, groups: this.#saved.groups }
+      const only = { rules: new Map([[defaultKey, defaults]]), groups: new Map() }
+      this.#effective = { config, set, index: new RuleIndex(config.enablePlacementRules ? set : only) }
+    }
+    return this.#effective
+  }
+}
+
+/** Returns `undefined` for the marker of a removed default rule. @throws InvalidPlacementRuleError, InvalidHexKeyError */
+export function decodeRule(json: RuleJson | RemovedRule): PlacementRule | undefined {
+  return 'isRemoved' in json ? undefined : readRule(json)
+}
+
+/** The initial rule of every cluster. */
+export function defaultRule({ maxReplicas, locationLabels, isolationLevel }: PlacementConfig): PlacementRule {
+  return {
+    ...{ groupId: 'pd', id: 'default', index: 0, override: false },
+    ...{ startKey: new Uint8Array(0), endKey: new Uint8Array(0) },
+    ...{ role: 'voter', count: maxReplicas, constraints: [], locationLabels, isolationLevel },
+    ...{ version: 0, createdAt: 0 },
+  }
+}
+
+/** The fields of the default rule that mirror the options. */
+function configuredFields({ count, locationLabels, isolationLevel }: PlacementRule) {
+  return { count, locationLabels, isolationLevel }
+}
+
+/** The lowest start key of the rules. If there are none, only groups have changed, and the empty key is returned. */
+function firstKey(rules: readonly (PlacementRule | undefined)[]): Uint8Array {
+  const [first] = rules.flatMap((rule) => (rule === undefined ? [] : [rule.startKey])).sort(compareBytes)
+  return first ?? new Uint8Array(0)
+}
+
+function isSame(left: unknown, right: unknown): boolean {
+  return JSON.stringify(left) === JSON.stringify(right)
+}

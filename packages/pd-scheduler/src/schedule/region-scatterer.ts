@@ -1,0 +1,97 @@
+import type { StoreId } from '@stratakv/core'
+import { type RegionState, withMovedPeer } from '../region-state.ts'
+import type { ClusterView, StoreView } from './cluster-view.ts'
+import type { OperatorPlan } from './operator-plan.ts'
+import { canBecomeLeader, mayMovePeer } from './placement/permitted-moves.ts'
+import { isHealthyAndReplicated, placementOf, storeIds } from './region-health.ts'
+import { filterTargetStore, leaderCandidates } from './store-filters.ts'
+
+/** Maximum number of groups tracked. The least recently used is evicted. */
+const maxGroups = 1000
+
+interface GroupCounts {
+  readonly peers: Map<StoreId, number>
+  readonly leaders: Map<StoreId, number>
+}
+
+export type ScatterResult = OperatorPlan | 'unfit' | 'in-place'
+
+/**
+ * Spreads a group of regions (such as those of one table) evenly over the stores, ignoring all other regions. It tracks
+ * how many peers and leaders of each group it has assigned to each store.
+ */
+export class RegionScatterer {
+  readonly #groups = new Map<string, GroupCounts>()
+
+  /**
+   * `unfit`: the region is unhealthy, has an operator, or its leader has no heartbeat stream. `in-place`: nothing needs
+   * to move.
+   */
+  plan(state: RegionState, group: string, view: ClusterView): ScatterResult {
+    if (!isHealthyAndReplicated(state, view) || view.hasOperator(state.region.id)) return 'unfit'
+    if (!view.hasLeaderStream(state)) return 'unfit'
+    const counts = this.#group(group)
+    const currentStores = storeIds(state.region.peers)
+    const moved = currentStores.reduce(
+      (before, id) => withMovedPeer(before, id, targetFor(id, before, counts, view)),
+      state,
+    )
+    const placement = placementOf(moved)
+    const leaders = leaderCandidates(view, placement.voters, state.region)
+    const allowed = leaders.filter((id) => canBecomeLeader(moved, id, view))
+    const leader = leastOf(allowed, counts.leaders, state.leader?.storeId)
+    const wanted = storeIds(moved.region.peers)
+    for (const storeId of wanted) add(counts.peers, storeId)
+    if (leader !== undefined) add(counts.leaders, leader)
+    const isInPlace = wanted.every((id) => currentStores.includes(id))
+    if (isInPlace && (leader === undefined || leader === state.leader?.storeId)) return 'in-place'
+    return {
+      reason: 'scatter-region',
+      kind: 'admin',
+      state,
+      ...placement,
+      leaders,
+      ...(leader !== undefined && { leader }),
+    }
+  }
+
+  #group(name: string): GroupCounts {
+    const counts = this.#groups.get(name) ?? { peers: new Map(), leaders: new Map() }
+    this.#groups.delete(name)
+    this.#groups.set(name, counts)
+    const oldest = this.#groups.size > maxGroups ? this.#groups.keys().next().value : undefined
+    if (oldest !== undefined) this.#groups.delete(oldest)
+    return counts
+  }
+}
+
+/**
+ * The target for the peer on `storeId`: the store with the fewest peers of the group, which may be `storeId` itself.
+ */
+function targetFor(storeId: StoreId, state: RegionState, counts: GroupCounts, view: ClusterView): StoreId {
+  const currentStores = storeIds(state.region.peers)
+  const fits = (store: StoreView) =>
+    !currentStores.includes(store.id) &&
+    filterTargetStore(store, state.approximateSizeMiB, view) === undefined &&
+    mayMovePeer(state, storeId, store.id, view)
+  const candidates = [storeId, ...view.stores.filter(fits).map(({ id }) => id)]
+  return leastOf(candidates, counts.peers, storeId)!
+}
+
+function leastOf(
+  ids: readonly StoreId[],
+  counts: ReadonlyMap<StoreId, number>,
+  preferred: StoreId | undefined,
+): StoreId | undefined {
+  let least: StoreId | undefined
+  const countOf = (id: StoreId) => counts.get(id) ?? 0
+  for (const id of ids) {
+    if (least === undefined || countOf(id) < countOf(least) || (countOf(id) === countOf(least) && id === preferred))
+      least = id
+  }
+  return least
+}
+
+function add(counts: Map<StoreId, number>, id: StoreId): void {
+  counts.set(id, (counts.get(id) ?? 0) + 1)
+}

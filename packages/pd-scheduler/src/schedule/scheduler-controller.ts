@@ -1,0 +1,207 @@
+import type { Clock, Counter, Gauge, Instant, Random, Telemetry } from '@stratakv/core'
+import type { ClusterScheduler, ScheduleResult, SchedulerSettings } from './cluster-scheduler.ts'
+import type { ClusterView } from './cluster-view.ts'
+import type { Operator } from './operator.ts'
+import type { OperatorKind, OperatorPlan } from './operator-plan.ts'
+
+/** The schedule limit of one operator kind, and its current usage. */
+export interface OperatorQuota {
+  /** PD's name of the limit. Omitted if it was not set explicitly and the scheduler's own limit applies. */
+  readonly limitKey?: string
+  readonly limit: number
+  readonly runningCount: number
+  /** Operators that may still start; 0 or less when the limit is reached. */
+  readonly freeSlots: number
+}
+
+export interface SchedulerControllerDeps {
+  readonly clock: Clock
+  readonly random: Random
+  readonly telemetry: Telemetry
+  readonly view: ClusterView
+  /** @param maxRunning replaces PD's default limit for the kind, but not an explicitly set one */
+  quotaOf(kind: OperatorKind, maxRunning?: number): OperatorQuota
+  /** Starts an operator. @returns false if a store limit prevents it, or nothing needs to change */
+  start(plan: OperatorPlan): boolean
+}
+
+/**
+ * PD's diagnostic status. `scheduling`: it has just started moves. `pending`: moves are needed but blocked. `normal`:
+ * nothing needs to move.
+ */
+export type SchedulerActivity = 'paused' | 'scheduling' | 'pending' | 'normal'
+
+/** The user-facing status of a scheduler. */
+export interface SchedulerStatus {
+  readonly name: string
+  readonly settings: SchedulerSettings
+  /** Unix ms; 0 if the scheduler is not paused. */
+  readonly pausedUntilMs: number
+  readonly activity: SchedulerActivity
+  /** One sentence on the last run's result or blocker. Empty before the first run. */
+  readonly summary: string
+  /** Moves that are still needed, as far as the scheduler knows. */
+  readonly pendingMoves: number
+  /** When `summary` was last updated, Unix ms; 0 before the first run. */
+  readonly updatedAtMs: number
+}
+
+const maxConsecutiveRuns = 16
+/** Poll interval while a scheduler is blocked by its limit. */
+const limitCheckMs = 500
+
+/** Runs one scheduler, starts the operators that it plans, and records its diagnostic status. */
+export class SchedulerController {
+  readonly #deps: SchedulerControllerDeps
+  readonly #events: Counter
+  readonly #allowed: Gauge
+  readonly #waiting: Gauge
+  readonly #onChange: (settings: SchedulerSettings) => void
+  #scheduler: ClusterScheduler
+  #pausedUntilMs = 0
+  #dueAt: Instant
+  /** From the last result. */
+  #hasFixedInterval = false
+  #nextRunMs = 0
+  #activity: SchedulerActivity = 'normal'
+  #summary = ''
+  #pendingMoves = 0
+  #updatedAtMs = 0
+
+  /** @param onChange called when the scheduler has changed its own settings */
+  constructor(
+    deps: SchedulerControllerDeps,
+    scheduler: ClusterScheduler,
+    onChange: (settings: SchedulerSettings) => void,
+  ) {
+    const { clock, telemetry } = deps
+    this.#deps = deps
+    this.#scheduler = scheduler
+    this.#onChange = onChange
+    this.#dueAt = clock.now()
+    this.#events = telemetry.counter({
+      name: 'pd_scheduler_event_count',
+      help: 'Scheduler runs by scheduler and outcome.',
+      labels: ['type', 'name'],
+    })
+    this.#allowed = telemetry.gauge({
+      name: 'pd_scheduler_status',
+      help: '1 for a scheduler that is active, 0 for one that is paused or was removed.',
+      labels: ['kind', 'type'],
+    })
+    this.#waiting = telemetry.gauge({
+      name: 'pd_scheduler_waiting_moves',
+      help: 'Estimated number of moves that a scheduler still has to make.',
+      labels: ['name'],
+    })
+    this.#allowed.set(1, scheduler.name, 'allow')
+  }
+
+  get scheduler(): ClusterScheduler {
+    return this.#scheduler
+  }
+
+  /** @param scheduler the same scheduler with new settings */
+  replace(scheduler: ClusterScheduler): void {
+    this.#scheduler = scheduler
+    this.#dueAt = this.#deps.clock.now()
+  }
+
+  get status(): SchedulerStatus {
+    return {
+      name: this.#scheduler.name,
+      settings: this.#scheduler.settings,
+      pausedUntilMs: this.isPaused ? this.#pausedUntilMs : 0,
+      activity: this.isPaused ? 'paused' : this.#activity,
+      summary: this.#summary,
+      pendingMoves: this.#pendingMoves,
+      updatedAtMs: this.#updatedAtMs,
+    }
+  }
+
+  get isPaused(): boolean {
+    return this.#deps.clock.unixMs() < this.#pausedUntilMs
+  }
+
+  /** @param durationMs 0 resumes the scheduler */
+  pause(durationMs: number): void {
+    this.#pausedUntilMs = durationMs > 0 ? this.#deps.clock.unixMs() + durationMs : 0
+    this.#allowed.set(durationMs > 0 ? 0 : 1, this.#scheduler.name, 'allow')
+    this.#dueAt = this.#deps.clock.now()
+  }
+
+  /** To be called when the scheduler was removed. */
+  close(): void {
+    this.#allowed.set(0, this.#scheduler.name, 'allow')
+    this.#waiting.set(0, this.#scheduler.name)
+  }
+
+  get dueAt(): Instant {
+    return this.#dueAt
+  }
+
+  /** True if the completion of this operator triggers an early run. */
+  isWokenBy(finished: Operator | undefined): boolean {
+    return !this.#hasFixedInterval && this.#scheduler.kind === finished?.plan.kind
+  }
+
+  /**
+   * Runs the scheduler, repeatedly if it has more to do immediately. @param finished the operator whose completion
+   * triggered this run
+   */
+  run(finished?: Operator): void {
+    for (let run = 0; run < maxConsecutiveRuns; run++) {
+      const startedAt = this.#deps.clock.now()
+      const nextRunMs = this.#runOnce(run === 0 ? finished : undefined)
+      this.#dueAt = startedAt + nextRunMs
+      if (nextRunMs > 0) return
+    }
+  }
+
+  /** @returns the time until the next run, in ms */
+  #runOnce(finished: Operator | undefined): number {
+    const { clock, random, view } = this.#deps
+    const { kind, name, maxRunning } = this.#scheduler
+    if (this.isPaused) {
+      this.#explain('paused', 'it is paused')
+      return limitCheckMs
+    }
+    this.#allowed.set(1, name, 'allow')
+    const { limitKey, limit, runningCount, freeSlots } = this.#deps.quotaOf(kind, maxRunning)
+    if (freeSlots <= 0) {
+      const waiting = this.#pendingMoves > 0 ? `; ${this.#pendingMoves} moves pending` : ''
+      const reached = limitKey === undefined ? `${limit} moves are in flight` : `${limitKey} ${limit} is reached`
+      this.#explain('pending', limit === 0 ? `${limitKey} is 0` : `${reached}${waiting}`)
+      return this.#hasFixedInterval ? this.#nextRunMs : limitCheckMs
+    }
+    const result = this.#scheduler.plan(view, {
+      ...{ now: clock.now(), freeSlots, runningCount, random },
+      ...(finished !== undefined && {
+        finished: { isSuccess: finished.status === 'success', durationMs: finished.durationMs },
+      }),
+    })
+    if (result.hasScanned ?? true) this.#events.add(1, name, 'schedule')
+    this.#hasFixedInterval = result.hasFixedInterval ?? false
+    this.#nextRunMs = result.nextRunMs
+    const startedCount = result.plans.filter((plan) => this.#deps.start(plan)).length
+    this.#events.add(1, name, startedCount > 0 ? 'new-operator' : 'skip')
+    this.#recordResult(result, startedCount)
+    if (result.settings !== undefined) this.#onChange(result.settings)
+    return startedCount === 0 && result.nextRunMs === 0 ? limitCheckMs : result.nextRunMs
+  }
+
+  #recordResult(result: ScheduleResult, startedCount: number): void {
+    this.#pendingMoves = Math.max(0, (result.pendingMoves ?? startedCount) - startedCount)
+    this.#waiting.set(this.#pendingMoves, this.#scheduler.name)
+    const activity = startedCount > 0 ? 'scheduling' : this.#pendingMoves > 0 ? 'pending' : 'normal'
+    if (result.explanation !== undefined) this.#explain(activity, result.explanation)
+    else if (startedCount > 0) this.#explain(activity, `${startedCount} moves started; ${this.#pendingMoves} remaining`)
+    else this.#explain('pending', 'all moves are currently blocked by store-limit')
+  }
+
+  #explain(activity: SchedulerActivity, summary: string): void {
+    this.#activity = activity
+    this.#summary = summary
+    this.#updatedAtMs = this.#deps.clock.unixMs()
+  }
+}

@@ -1,0 +1,142 @@
+import type { RegionRange, StoreId } from '@stratakv/core'
+import { regionScore } from '../region-score.ts'
+import type { ClusterView, StoreView } from './cluster-view.ts'
+import { allowsStore, labelValue, type PlacementRule, type RuleRole } from './placement/placement-rule.ts'
+
+/** Why a store cannot accept a replica. `isTemporary` is true if the condition may clear by itself. */
+export interface FilterRejection {
+  readonly reason: 'state' | 'low-space' | 'disconnected' | 'busy' | 'snapshots' | 'pending-peers' | 'store-limit'
+  readonly isTemporary: boolean
+}
+
+/**
+ * A store with few regions and this much free space is never low on space, whatever its free space ratio. For test
+ * clusters.
+ */
+const minFreeSpaceBytes = 8 * 2 ** 30
+const fewRegions = 30
+
+/** PD's store filters. Returns why the store cannot accept a replica of this size, or `undefined` if it can. */
+export function filterTargetStore(store: StoreView, sizeMiB: number, view: ClusterView): FilterRejection | undefined {
+  const { config } = view
+  if (store.state === 'Offline' || store.state === 'Down' || store.state === 'Tombstone')
+    return { reason: 'state', isTemporary: false }
+  if (isLowOnSpace(store, config.lowSpaceRatio)) return { reason: 'low-space', isTemporary: false }
+  const temporary = (reason: FilterRejection['reason']): FilterRejection => ({ reason, isTemporary: true })
+  if (store.state === 'Disconnected') return temporary('disconnected')
+  if (store.isBusy) return temporary('busy')
+  if (store.snapshotCount > config.maxSnapshotCount) return temporary('snapshots')
+  const waiting = store.load.pendingPeerCount + view.influence(store.id).incomingPeerCount
+  if (config.maxPendingPeerCount > 0 && waiting >= config.maxPendingPeerCount) return temporary('pending-peers')
+  return view.isWithinStoreLimit(store.id, 'add-peer', sizeMiB) ? undefined : temporary('store-limit')
+}
+
+function isLowOnSpace({ capacityBytes, availableBytes, load }: StoreView, lowSpaceRatio: number): boolean {
+  // A store without a disk, as in memory, reports no capacity. Nothing is known about its space.
+  if (capacityBytes === 0) return false
+  if (load.regionCount < fewRegions && availableBytes > minFreeSpaceBytes) return false
+  return availableBytes / capacityBytes < 1 - lowSpaceRatio
+}
+
+/** True if leaders may be transferred to the store. A flapping store gets none until it has stayed up for a while. */
+export function canBeLeaderTarget(store: StoreView | undefined): store is StoreView {
+  return canHoldLeaders(store) && store.isStable
+}
+
+/** True if the store can have leaders at all, even if only as a last resort. */
+export function canHoldLeaders(store: StoreView | undefined): store is StoreView {
+  if (store === undefined || store.state !== 'Up' || store.isBusy) return false
+  return !store.isLeaderRejected && !store.isLeaderTransferPaused
+}
+
+/**
+ * How isolated a store is from others by its labels. One difference at a higher level outweighs any number of
+ * differences at lower levels (pd v6.1.0, server/core/store.go, DistinctScore).
+ */
+export function distinctScore(
+  store: StoreView,
+  others: readonly StoreView[],
+  locationLabels: readonly string[],
+): number {
+  let score = 0
+  for (const other of others) {
+    const level = locationLabels.findIndex((key) => labelValue(store.labels, key) !== labelValue(other.labels, key))
+    if (level >= 0) score += 100 ** (locationLabels.length - 1 - level)
+  }
+  return score
+}
+
+/**
+ * Selects the store for a new peer of `rule`: the most isolated from `others`, then the one with the lowest region
+ * score. Returns `undefined` if a more isolated store is only temporarily unavailable, because it is better to wait.
+ *
+ * @param excluded stores that already have a peer, or must not get one
+ */
+export function bestStore(
+  view: ClusterView,
+  rule: PlacementRule,
+  excluded: ReadonlySet<StoreId>,
+  others: readonly StoreId[],
+  sizeMiB: number,
+): { readonly storeId: StoreId; readonly distinctScore: number } | undefined {
+  const otherStores = storesOf(view, others)
+  let best: { store: StoreView; distinctScore: number; score: number } | undefined
+  let maxDistance = 0
+  for (const store of view.stores) {
+    if (excluded.has(store.id) || !allowsStore(rule, store.labels) || !isIsolated(store, otherStores, rule)) continue
+    const rejection = filterTargetStore(store, sizeMiB, view)
+    if (rejection !== undefined && !rejection.isTemporary) continue
+    const distance = distinctScore(store, otherStores, rule.locationLabels)
+    maxDistance = Math.max(maxDistance, distance)
+    if (rejection !== undefined) continue
+    const score = storeScore(store, view)
+    if (best === undefined || distance > best.distinctScore || (distance === best.distinctScore && score < best.score))
+      best = { store, distinctScore: distance, score }
+  }
+  if (best === undefined || best.distinctScore < maxDistance) return undefined
+  return { storeId: best.store.id, distinctScore: best.distinctScore }
+}
+
+/** False when another peer is in the same location, and the isolation level of the rule forbids that. */
+export function isIsolated(store: StoreView, others: readonly StoreView[], rule: PlacementRule): boolean {
+  const level = rule.locationLabels.indexOf(rule.isolationLevel)
+  if (level < 0) return true
+  const place = rule.locationLabels.slice(0, level + 1)
+  return others.every((other) => place.some((key) => labelValue(store.labels, key) !== labelValue(other.labels, key)))
+}
+
+/** The store's region score, including operator influence. */
+function storeScore(store: StoreView, view: ClusterView): number {
+  const regionSizeMiB = Math.max(0, store.load.regionSizeMiB + view.influence(store.id).regionSizeMiB)
+  const { capacityBytes, availableBytes } = store
+  return regionScore({ capacityBytes, availableBytes, regionSizeMiB }, view.config)
+}
+
+export function storesOf(view: ClusterView, ids: readonly StoreId[]): StoreView[] {
+  return ids.map((id) => view.store(id)).filter((store) => store !== undefined)
+}
+
+export function leaderCount(view: ClusterView, id: StoreId): number {
+  return (view.store(id)?.load.leaderCount ?? 0) + view.influence(id).leaderCount
+}
+
+/**
+ * The stores among `ids` that can hold a region's leader: fewest leaders first, flapping stores last. If the region's
+ * rules place the leader on some of these stores, the others are excluded.
+ */
+export function leaderCandidates(view: ClusterView, ids: readonly StoreId[], region: RegionRange): StoreId[] {
+  const ready = ids.map((id) => view.store(id)).filter(canHoldLeaders)
+  const rules = view.rules.of(region)
+  // A region that crosses a rule boundary has no rules until it is split, so any store qualifies.
+  const fitting = (role: RuleRole) =>
+    ready.filter(({ labels }) => rules?.some((rule) => rule.role === role && allowsStore(rule, labels)) ?? true)
+  const wanted = fitting('leader')
+  return (wanted.length > 0 ? wanted : fitting('voter'))
+    .sort(
+      (left, right) =>
+        Number(right.isStable) - Number(left.isStable) ||
+        leaderCount(view, left.id) - leaderCount(view, right.id) ||
+        left.id - right.id,
+    )
+    .map(({ id }) => id)
+}

@@ -1,0 +1,70 @@
+import type { Instant, StoreId } from '@stratakv/core'
+
+export interface StabilityOptions {
+  /** Number of consecutive flaps (short healthy periods) after which a store is still trusted immediately. */
+  readonly toleratedFlaps: number
+  /** How long a store must stay healthy after the next flap. It doubles with each flap, up to `maxWaitMs`. */
+  readonly waitMs: number
+  readonly maxWaitMs: number
+}
+
+/** A healthy period shorter than this counts as a flap. */
+const flapThresholdMs = 120_000
+
+interface HealthHistory {
+  isHealthy: boolean
+  /** When `isHealthy` last changed. */
+  since: Instant
+  /** Number of consecutive flaps. */
+  flapCount: number
+}
+
+/**
+ * Flap damping: decides when a recovered store can be trusted again. A store with a long healthy record is trusted as
+ * soon as it recovers. A flapping store must stay healthy for longer each time, so that leaders do not bounce back and
+ * forth.
+ *
+ * The caller defines "healthy": for example, the store is up, or its disk is fast. The state is kept in memory only.
+ */
+export class StoreStability {
+  readonly #options: StabilityOptions
+  readonly #histories = new Map<StoreId, HealthHistory>()
+
+  constructor(options: StabilityOptions) {
+    this.#options = options
+  }
+
+  /** Records the store's current health. `now` must not decrease. */
+  observe(id: StoreId, isHealthy: boolean, now: Instant): void {
+    const history = this.#histories.get(id)
+    if (history === undefined) {
+      // There is no history yet, so assume a clean record.
+      this.#histories.set(id, { isHealthy, since: Number.NEGATIVE_INFINITY, flapCount: 0 })
+      return
+    }
+    if (history.isHealthy === isHealthy) return
+    if (!isHealthy) {
+      const wasShort = now - history.since < Math.max(flapThresholdMs, 2 * this.#waitMs(history))
+      history.flapCount = wasShort ? history.flapCount + 1 : 0
+    }
+    history.isHealthy = isHealthy
+    history.since = now
+  }
+
+  /** True if the store has been healthy for long enough. A store that was never observed is stable. */
+  isStable(id: StoreId, now: Instant): boolean {
+    const history = this.#histories.get(id)
+    return history === undefined || (history.isHealthy && now - history.since >= this.#waitMs(history))
+  }
+
+  /** Drops stores that are not in the list. */
+  keepOnly(ids: ReadonlySet<StoreId>): void {
+    for (const id of this.#histories.keys()) if (!ids.has(id)) this.#histories.delete(id)
+  }
+
+  #waitMs({ flapCount }: HealthHistory): number {
+    const { toleratedFlaps, waitMs, maxWaitMs } = this.#options
+    const doublings = flapCount - toleratedFlaps
+    return doublings < 0 ? 0 : Math.min(maxWaitMs, waitMs * 2 ** doublings)
+  }
+}

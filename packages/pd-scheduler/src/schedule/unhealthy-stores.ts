@@ -1,0 +1,103 @@
+import type { KeyRange, StoreId } from '@stratakv/core'
+import { InvalidSchedulerError } from '../errors.ts'
+import type { ClusterScheduler, ScheduleContext, ScheduleResult, SchedulerSettings } from './cluster-scheduler.ts'
+import type { ClusterView, StoreView } from './cluster-view.ts'
+import { evictLeaders, maxConcurrentEvictions } from './leader-eviction.ts'
+import { StoreStability } from './store-stability.ts'
+
+/** Defines when a store is unhealthy and when it has recovered. */
+export interface EvictionPolicy {
+  /** PD's operator description for the transfers. */
+  readonly reason: string
+  /** The stores that should lose their leaders now. */
+  unhealthy(stores: readonly StoreView[]): readonly StoreView[]
+  /** True if the store has fully recovered. Between unhealthy and recovered, a store keeps its previous state. */
+  isHealthy(store: StoreView): boolean
+  /** E.g. `store 2 is slow`. */
+  describe(id: StoreId): string
+  /** The status message when no store is affected. */
+  readonly idleMessage: string
+}
+
+/**
+ * A store that fails a second time within minutes must stay healthy for this long. The time doubles with each further
+ * failure.
+ */
+const stability = { toleratedFlaps: 1, waitMs: 300_000, maxWaitMs: 3_600_000 }
+
+/** Stores report every 10 s. */
+const pollIntervalMs = 1000
+
+const field = 'evict-stores'
+const allKeys: KeyRange = { start: new Uint8Array(0), end: new Uint8Array(0) }
+
+/**
+ * Creates a scheduler that evicts all leaders from unhealthy stores until they recover. The evicted stores are
+ * persisted, so that a new PD leader does not move the leaders back too soon.
+ * @throws InvalidSchedulerError
+ */
+export function createUnhealthyStoreEvictor(
+  name: string,
+  settings: SchedulerSettings,
+  policy: EvictionPolicy,
+): ClusterScheduler {
+  const saved = settings[field] ?? []
+  if (!Array.isArray(saved) || !saved.every(Number.isSafeInteger))
+    throw new InvalidSchedulerError(name, `${field} should be a list of stores`)
+  return new UnhealthyStoreEvictor(name, saved, policy)
+}
+
+class UnhealthyStoreEvictor implements ClusterScheduler {
+  readonly name: string
+  readonly kind = 'leader'
+  readonly maxRunning = maxConcurrentEvictions
+  readonly #policy: EvictionPolicy
+  readonly #stability = new StoreStability(stability)
+  #evicted: readonly StoreId[]
+
+  constructor(name: string, evicted: readonly StoreId[], policy: EvictionPolicy) {
+    this.name = name
+    this.#evicted = evicted
+    this.#policy = policy
+  }
+
+  get settings(): SchedulerSettings {
+    return { [field]: this.#evicted }
+  }
+
+  get pausedStores(): readonly StoreId[] {
+    return this.#evicted
+  }
+
+  plan(view: ClusterView, context: ScheduleContext): ScheduleResult {
+    const before = this.#evicted
+    this.#evicted = this.#selectStores(view, context)
+    const hasChanged = before.join() !== this.#evicted.join()
+    const change = hasChanged ? { settings: this.settings } : {}
+    if (this.#evicted.length === 0)
+      return { plans: [], explanation: this.#policy.idleMessage, nextRunMs: pollIntervalMs, ...change }
+    const stores = this.#evicted.map((id) => ({ id, ranges: [allKeys] }))
+    const result = evictLeaders(view, stores, this.#policy.reason, context)
+    const cause = this.#evicted.map((id) => this.#policy.describe(id)).join(', ')
+    return {
+      ...result,
+      ...change,
+      ...(result.explanation !== undefined && { explanation: `${cause}: ${result.explanation}` }),
+    }
+  }
+
+  /** The stores that must have no leaders from now on. */
+  #selectStores({ stores }: ClusterView, { now }: ScheduleContext): readonly StoreId[] {
+    const unhealthy = new Set(this.#policy.unhealthy(stores).map(({ id }) => id))
+    const evicted = stores.filter((store) => {
+      const wasEvicted = this.#evicted.includes(store.id)
+      // After PD starts, keep the store's previous state until its first heartbeat.
+      if (!store.hasReported) return wasEvicted
+      const isHealthy = wasEvicted ? this.#policy.isHealthy(store) : !unhealthy.has(store.id)
+      this.#stability.observe(store.id, isHealthy, now)
+      return wasEvicted ? !this.#stability.isStable(store.id, now) : unhealthy.has(store.id)
+    })
+    this.#stability.keepOnly(new Set(stores.map(({ id }) => id)))
+    return evicted.map(({ id }) => id)
+  }
+}

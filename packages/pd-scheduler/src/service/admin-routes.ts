@@ -1,0 +1,36 @@
+import { InvalidTimestampError } from '../errors.ts'
+import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
+import { idParameter } from './http-parameters.ts'
+import { HttpError, type Route } from './http-routes.ts'
+import { parseJsonObjectBody } from './json-body.ts'
+
+/** Administrative routes (pd v6.1.0, server/api/admin.go). */
+export function adminRoutes(pd: EmbeddedPlacementDriver): Route[] {
+  return [
+    {
+      method: 'DELETE',
+      path: '/admin/cache/region/{id}',
+      handle: (call) => {
+        pd.dropCachedRegion(idParameter(call))
+        return 'The region is removed from server cache.'
+      },
+    },
+    {
+      method: 'POST',
+      path: '/admin/reset-ts',
+      handle: async ({ body }) => {
+        const { tso } = parseJsonObjectBody(body)
+        // A timestamp does not fit in a JavaScript number, so tools send it as a string.
+        if (typeof tso !== 'string' || !/^\d{1,19}$/.test(tso)) throw new HttpError(400, 'invalid tso value')
+        try {
+          await pd.advanceTimestamps(BigInt(tso))
+        } catch (error) {
+          // BR treats this status as "nothing to do".
+          if (error instanceof InvalidTimestampError) throw new HttpError(403, error.message)
+          throw error
+        }
+        return 'Reset ts successfully.'
+      },
+    },
+  ]
+}

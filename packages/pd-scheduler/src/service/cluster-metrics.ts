@@ -1,0 +1,111 @@
+import { checkArgument, emptyBytes, is, sleep, type Telemetry } from '@stratakv/core'
+import { isDriver } from '../argument-checks.ts'
+import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
+import { regionScore } from '../region-score.ts'
+import type { StoreRecord, StoreStateName } from '../stores.ts'
+import { hotRegions, hotRegionsOn } from './hot-spot-routes.ts'
+import { regionChecks } from './region-routes.ts'
+
+/** A store counts as slow from this slow score on, as in PD. */
+const minSlowScore = 80
+
+const countOfState: Readonly<Record<StoreStateName, string>> = {
+  Up: 'store_up_count',
+  Disconnected: 'store_disconnected_count',
+  Down: 'store_down_count',
+  Offline: 'store_offline_count',
+  Tombstone: 'store_tombstone_count',
+}
+
+/**
+ * Updates the cluster-wide gauges, which have PD's names (pd v6.1.0, server/statistics/metrics.go). It scans every
+ * region, so call it only when metrics are scraped. It yields to the event loop, so TSO requests and heartbeats are not
+ * blocked.
+ */
+export async function updateClusterMetrics(pd: EmbeddedPlacementDriver, telemetry: Telemetry): Promise<void> {
+  checkArgument('pd', pd, isDriver)
+  checkArgument('telemetry', telemetry, is.telemetry)
+  const gauge = (name: string, help: string, ...labels: string[]) => telemetry.gauge({ name, help, labels })
+  const cluster = gauge(
+    'pd_cluster_status',
+    'Store counts by state, region and leader counts, and storage size',
+    'type',
+  )
+  const regions = gauge('pd_regions_status', 'Number of regions with abnormal peers or size', 'type')
+  const stores = gauge(
+    'pd_scheduler_store_status',
+    'Region counts, capacity and traffic of each store',
+    'address',
+    'store',
+    'type',
+  )
+  const hotSpots = gauge('pd_hotspot_status', 'Number of hot regions on each store', 'address', 'store', 'type')
+  const records = pd.storeRecords({ includeTombstones: true })
+  for (const [type, value] of Object.entries(clusterStatus(pd, records))) cluster.set(value, type)
+  for (const [type, value] of Object.entries(await regionsStatus(pd))) regions.set(value, type)
+  const hot = (['read', 'write'] as const).map((kind) => [kind, hotRegions(pd, kind)] as const)
+  for (const record of records) {
+    const { id, address } = record.meta
+    for (const [type, value] of Object.entries(storeStatus(pd, record))) stores.set(value, address, String(id), type)
+    for (const [kind, regions] of hot) {
+      const here = hotRegionsOn(pd, regions, 'leader', id)
+      hotSpots.set(here.length, address, String(id), `hot_${kind}_region_as_leader`)
+    }
+  }
+}
+
+/** Regions scanned between two yields to the event loop. A batch takes about a millisecond. */
+const scanBatchSize = 1000
+
+async function regionsStatus(pd: EmbeddedPlacementDriver): Promise<Record<string, number>> {
+  const checks = Object.entries(regionChecks(pd)).map(([name, isCounted]) => {
+    return { type: `${name.replace(/-region$/, '')}-region-count`, isCounted, count: 0 }
+  })
+  let from = emptyBytes
+  for (;;) {
+    const states = pd.regions.scan(from, emptyBytes, scanBatchSize)
+    for (const check of checks) check.count += states.filter(check.isCounted).length
+    from = states.at(-1)?.region.endKey ?? emptyBytes
+    if (from.length === 0) return Object.fromEntries(checks.map(({ type, count }) => [type, count]))
+    await sleep(pd.clock, 0)
+  }
+}
+
+function clusterStatus(pd: EmbeddedPlacementDriver, records: readonly StoreRecord[]): Record<string, number> {
+  const status: Record<string, number> = Object.fromEntries(Object.values(countOfState).map((type) => [type, 0]))
+  const live = records.filter(({ meta }) => meta.state !== 'tombstone')
+  for (const record of records) status[countOfState[pd.storeStateName(record)]]! += 1
+  const sum = (of: (record: StoreRecord) => number) => live.reduce((total, record) => total + of(record), 0)
+  const isLow = ({ report }: StoreRecord) =>
+    report !== undefined && report.availableBytes < report.capacityBytes * (1 - pd.placement.lowSpaceRatio)
+  return {
+    ...status,
+    store_low_space_count: live.filter(isLow).length,
+    store_slow_count: live.filter(({ report }) => (report?.slowScore ?? 0) >= minSlowScore).length,
+    region_count: sum(({ meta }) => pd.regions.load(meta.id).regionCount),
+    leader_count: sum(({ meta }) => pd.regions.load(meta.id).leaderCount),
+    storage_size: sum(({ report }) => report?.usedBytes ?? 0),
+    storage_capacity: sum(({ report }) => report?.capacityBytes ?? 0),
+  }
+}
+
+function storeStatus(pd: EmbeddedPlacementDriver, { meta, report }: StoreRecord): Record<string, number> {
+  const load = pd.regions.load(meta.id)
+  const [capacityBytes, availableBytes] = [report?.capacityBytes ?? 0, report?.availableBytes ?? 0]
+  const seconds = report === undefined ? 0 : report.intervalEnd - report.intervalStart
+  const rate = (count = 0) => (seconds > 0 ? count / seconds : 0)
+  return {
+    region_count: load.regionCount,
+    region_size: load.regionSizeMiB,
+    region_score: regionScore({ capacityBytes, availableBytes, regionSizeMiB: load.regionSizeMiB }, pd.placement),
+    leader_count: load.leaderCount,
+    leader_size: load.leaderSizeMiB,
+    store_capacity: capacityBytes,
+    store_available: availableBytes,
+    store_used: report?.usedBytes ?? 0,
+    store_write_rate_bytes: rate(report?.bytesWritten),
+    store_write_rate_keys: rate(report?.keysWritten),
+    store_read_rate_bytes: rate(report?.bytesRead),
+    store_read_rate_keys: rate(report?.keysRead),
+  }
+}

@@ -1,0 +1,270 @@
+import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
+import { labelValue } from '../schedule/placement/placement-rule.ts'
+import { ruleKey } from '../schedule/placement/rule-set.ts'
+import {
+  defaultPlacementConfig,
+  InvalidPlacementConfigError,
+  type PlacementConfig,
+  type PlacementOptionName,
+  placementOptionNames,
+  placementOptions,
+} from '../schedule/placement-config.ts'
+import type { PlacementOption } from '../schedule/placement-option.ts'
+import { integerQuery, withStatus } from './http-parameters.ts'
+import { HttpError, type Route, type RouteRequest } from './http-routes.ts'
+import { type JsonObject, parseJsonObjectBody } from './json-body.ts'
+import type { Json } from './json-format.ts'
+import { changeStoreLimits, storeLimitsJson } from './store-routes.ts'
+
+type Section = 'schedule' | 'replication' | 'pd-server' | 'label-property'
+
+const updatedMessage = 'The config is updated.'
+
+/** Routes for `pd-ctl config`, except placement rules (pd v6.1.0, server/api/config.go). */
+export function configRoutes(pd: EmbeddedPlacementDriver): Route[] {
+  return [
+    { method: 'GET', path: '/config', handle: () => configJson(pd) },
+    { method: 'POST', path: '/config', handle: (call) => changeConfig(pd, call) },
+    {
+      method: 'GET',
+      path: '/config/default',
+      handle: () => ({
+        schedule: sectionJson('schedule', defaultPlacementConfig),
+        replication: sectionJson('replication', defaultPlacementConfig),
+        'pd-server': sectionJson('pd-server', defaultPlacementConfig),
+      }),
+    },
+    ...sectionRoutes(pd, '/config/schedule', 'schedule', () => scheduleJson(pd)),
+    ...sectionRoutes(pd, '/config/replicate', 'replication', () => sectionJson('replication', pd.placement)),
+    { method: 'GET', path: '/config/pd-server', handle: () => serverJson(pd) },
+    { method: 'GET', path: '/config/label-property', handle: () => labelPropertyJson(pd) },
+    {
+      method: 'POST',
+      path: '/config/label-property',
+      handle: ({ body }) => changeLabelProperty(pd, parseJsonObjectBody(body)),
+    },
+    { method: 'GET', path: '/config/cluster-version', handle: () => pd.clusterVersion },
+    {
+      method: 'POST',
+      path: '/config/cluster-version',
+      handle: async ({ body }) => {
+        await changeVersion(pd, parseJsonObjectBody(body)['cluster-version'])
+        return 'The cluster version is updated.'
+      },
+    },
+    { method: 'GET', path: '/config/replication-mode', handle: () => replicationMode },
+    {
+      method: 'POST',
+      path: '/config/replication-mode',
+      handle: ({ body }) => {
+        const mode = parseJsonObjectBody(body)['replication-mode']
+        if (mode === 'majority') return 'The replication mode config is updated.'
+        throw new HttpError(400, `replication-mode must be "majority", got ${JSON.stringify(mode)}`)
+      },
+    },
+  ]
+}
+
+/** Only majority replication is supported. PD's dr-auto-sync mode needs features that the stores lack. */
+const replicationMode: Json = { 'replication-mode': 'majority' }
+
+function configJson(pd: EmbeddedPlacementDriver): Json {
+  return {
+    name: pd.name,
+    'client-urls': pd.clientUrls.join(','),
+    'advertise-client-urls': pd.clientUrls.join(','),
+    schedule: scheduleJson(pd),
+    replication: sectionJson('replication', pd.placement),
+    'pd-server': serverJson(pd),
+    'cluster-version': pd.clusterVersion,
+    'label-property': labelPropertyJson(pd),
+    'replication-mode': replicationMode,
+  }
+}
+
+function sectionJson(section: Section, config: PlacementConfig): { readonly [key: string]: Json } {
+  const entries = placementOptionNames.flatMap((name) => {
+    const option = placementOptions[name] as PlacementOption<unknown>
+    const [first, key, ...rest] = option.key.split('.')
+    return first === section && rest.length === 0 ? [[key!, option.show(config[name])] as const] : []
+  })
+  return Object.fromEntries(entries)
+}
+
+/** Includes the store limits and the schedulers, as in PD. */
+function scheduleJson(pd: EmbeddedPlacementDriver): Json {
+  const schedulers = pd.coordinator.schedulers.list()
+  return {
+    ...sectionJson('schedule', pd.placement),
+    'store-limit': storeLimitsJson(pd),
+    'schedulers-v2': schedulers.map(({ name }) => ({
+      // The type of `balance-hot-region-scheduler` is `hot-region`.
+      type: name.replace(/-scheduler$/, '').replace(/^balance-hot-region$/, 'hot-region'),
+      args: null,
+      disable: false,
+      'args-payload': '',
+    })),
+    'schedulers-payload': Object.fromEntries(schedulers.map(({ name, settings }) => [name, settings as Json])),
+  }
+}
+
+/** As in PD, `auto` is resolved to an actual address, so that tools can link to it. */
+function serverJson(pd: EmbeddedPlacementDriver): Json {
+  const { dashboardAddress } = pd.placement
+  return {
+    ...sectionJson('pd-server', pd.placement),
+    'dashboard-address': dashboardAddress === 'auto' ? (pd.clientUrls[0] ?? 'auto') : dashboardAddress,
+  }
+}
+
+function labelPropertyJson(pd: EmbeddedPlacementDriver): Json {
+  const { rejectLeaderLabels } = pd.placement
+  return rejectLeaderLabels.length === 0 ? {} : sectionJson('label-property', pd.placement)
+}
+
+/**
+ * GET and POST routes for one config section. Unknown keys are ignored, as in PD, because tools post back the whole GET
+ * response with one change.
+ */
+function sectionRoutes(pd: EmbeddedPlacementDriver, path: string, section: Section, toJson: () => Json): Route[] {
+  return [
+    { method: 'GET', path, handle: toJson },
+    {
+      method: 'POST',
+      path,
+      handle: async ({ body }) => {
+        const values = parseJsonObjectBody(body)
+        const known = Object.entries(values).filter(([key]) => findOption(`${section}.${key}`) !== undefined)
+        const requested = parseChanges(Object.fromEntries(known.map(([key, value]) => [`${section}.${key}`, value])))
+        const changes = withoutUnchanged(pd, requested)
+        rejectIfTtlActive(pd, changes)
+        rejectIfRulesConflict(pd, changes)
+        if (Object.keys(changes).length > 0) await withStatus(pd.settings.change(changes))
+        if (section === 'schedule' && values['store-limit'] !== undefined) {
+          await changeStoreLimits(pd, values['store-limit'])
+        }
+        return updatedMessage
+      },
+    },
+  ]
+}
+
+/**
+ * Changes options, named with or without their section. With `ttlSecond`, the old values are restored after that time;
+ * 0 restores them immediately. Backup tools use this to pause scheduling.
+ */
+async function changeConfig(pd: EmbeddedPlacementDriver, { body, query }: RouteRequest): Promise<Json> {
+  const { 'cluster-version': version, ...values } = parseJsonObjectBody(body)
+  const seconds = integerQuery(query, 'ttlSecond')
+  if (seconds !== undefined) {
+    const changes = parseChanges(Object.fromEntries(Object.entries(values).map(temporaryValue)))
+    await withStatus(pd.settings.changeFor(changes, Math.max(0, seconds) * 1000))
+    return updatedMessage
+  }
+  const changes = parseChanges(values)
+  rejectIfTtlActive(pd, changes)
+  rejectIfRulesConflict(pd, changes)
+  if (Object.keys(changes).length > 0) await withStatus(pd.settings.change(changes))
+  if (version !== undefined) await changeVersion(pd, version)
+  return updatedMessage
+}
+
+/** Store limits have different names when they are set with a TTL. */
+const temporaryNames: Readonly<Record<string, string>> = {
+  'default-add-peer': placementOptions.addPeerPerMinute.key,
+  'default-remove-peer': placementOptions.removePeerPerMinute.key,
+}
+
+/** With a TTL, tools may send numbers as strings. */
+function temporaryValue([name, value]: [string, unknown]): [string, unknown] {
+  const isNumber = typeof value === 'string' && /^\d+(\.\d+)?$/.test(value)
+  return [temporaryNames[name] ?? name, isNumber ? Number(value) : value]
+}
+
+/** @throws HttpError if an option is unknown or its value is invalid */
+function parseChanges(values: JsonObject): Partial<PlacementConfig> {
+  const changes: Partial<Record<PlacementOptionName, unknown>> = {}
+  for (const [key, value] of Object.entries(values)) {
+    const name = findOption(key)
+    if (name === undefined) throw new HttpError(400, `config item ${key} not found`)
+    const option = placementOptions[name] as PlacementOption<unknown>
+    const read = option.read(value)
+    if (read === undefined) {
+      throw new HttpError(400, new InvalidPlacementConfigError(option.key, value, option.expected).message)
+    }
+    changes[name] = read
+  }
+  return changes as Partial<PlacementConfig>
+}
+
+/**
+ * Drops options whose value is unchanged. Otherwise, posting a section back would mark all its options as explicitly
+ * set.
+ */
+function withoutUnchanged(pd: EmbeddedPlacementDriver, changes: Partial<PlacementConfig>): Partial<PlacementConfig> {
+  const isNew = ([name, value]: [string, unknown]) =>
+    JSON.stringify(value) !== JSON.stringify(pd.placement[name as PlacementOptionName])
+  return Object.fromEntries(Object.entries(changes).filter(isNew))
+}
+
+function findOption(key: string): PlacementOptionName | undefined {
+  return placementOptionNames.find((name) => {
+    const full = placementOptions[name].key
+    return full === key || full.slice(full.indexOf('.') + 1) === key
+  })
+}
+
+/** A change to an option with an active TTL value would appear to have no effect. */
+function rejectIfTtlActive(pd: EmbeddedPlacementDriver, changes: Partial<PlacementConfig>): void {
+  const hidden = (Object.keys(changes) as PlacementOptionName[]).find((name) => pd.settings.isTemporary(name))
+  if (hidden === undefined) return
+  const { key } = placementOptions[hidden]
+  throw new HttpError(400, `${key} has a temporary value; clear it first by setting it with ttlSecond=0`)
+}
+
+/**
+ * Rejects changes that the placement rules would make ineffective, or that would remove replicas that the rules
+ * require.
+ */
+function rejectIfRulesConflict(pd: EmbeddedPlacementDriver, changes: Partial<PlacementConfig>): void {
+  if (!pd.placement.enablePlacementRules) return
+  const hasTiFlash = pd
+    .storeRecords({ includeTombstones: false })
+    .some(({ meta }) => labelValue(meta.labels, 'engine') === 'tiflash')
+  if (changes.enablePlacementRules === false && hasTiFlash) {
+    // TiFlash replicas exist only because of rules. Without rules they would all be removed.
+    throw new HttpError(400, 'cannot disable placement rules with TiFlash nodes')
+  }
+  if ((changes.maxReplicas ?? 1) > 1 && pd.rules.set.rules.get(ruleKey('pd', 'default'))?.role === 'leader') {
+    throw new HttpError(
+      400,
+      'max-replicas must be 1 while the placement rule pd/default has the role leader; change the rules instead',
+    )
+  }
+  const ofDefaultRule = ['maxReplicas', 'locationLabels', 'isolationLevel'] as const
+  const hidden = ofDefaultRule.find(
+    (name) => changes[name] !== undefined && String(changes[name]) !== String(pd.placement[name]),
+  )
+  if (hidden === undefined || pd.rules.hasDefault) return
+  const { key } = placementOptions[hidden]
+  throw new HttpError(
+    400,
+    `${key} has no effect, because the placement rule pd/default was removed; change the rules instead`,
+  )
+}
+
+async function changeVersion(pd: EmbeddedPlacementDriver, version: unknown): Promise<void> {
+  if (typeof version !== 'string') throw new HttpError(400, 'cluster-version must be a version such as "6.1.0"')
+  await withStatus(pd.setClusterVersion(version))
+}
+
+/** `pd-ctl config set label-property` adds a label to a property or removes one. */
+async function changeLabelProperty(pd: EmbeddedPlacementDriver, request: JsonObject): Promise<Json> {
+  const { action, type, 'label-key': key, 'label-value': value } = request
+  if (type !== 'reject-leader') throw new HttpError(400, `type must be reject-leader, got ${JSON.stringify(type)}`)
+  if (action !== 'set' && action !== 'delete') throw new HttpError(400, `unknown action ${JSON.stringify(action)}`)
+  const others = pd.placement.rejectLeaderLabels.filter((label) => label.key !== key || label.value !== value)
+  const labels = action === 'set' ? [...others, { key, value }] : others
+  await withStatus(pd.settings.change(parseChanges({ [placementOptions.rejectLeaderLabels.key]: labels })))
+  return updatedMessage
+}

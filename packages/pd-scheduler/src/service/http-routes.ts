@@ -1,0 +1,101 @@
+import { type HttpHandler, type HttpResponse, InvalidArgumentError, type MaybePromise } from '@stratakv/core'
+import { InvalidMetadataError, PdLimitError } from '../errors.ts'
+import { formatJson, type Json, RawJson } from './json-format.ts'
+
+/** The request that is passed to a route handler. */
+export interface RouteRequest {
+  readonly query: URLSearchParams
+  readonly body: string
+  /** A query parameter as raw bytes, because keys need not be valid UTF-8. Empty if the parameter is missing. */
+  bytes(name: string): Uint8Array
+  /** The path segment that matched `{name}`, still percent-encoded. */
+  parameter(name: string): string
+}
+
+export interface Route {
+  readonly method: 'GET' | 'DELETE' | 'POST' | 'PUT' | 'PATCH'
+  /** Path pattern. `{name}` matches any single segment. */
+  readonly path: string
+  /** A thrown {@link HttpError} sets the response status and message. */
+  handle(call: RouteRequest): MaybePromise<Json | RawJson>
+}
+
+/** Fails a request with a status other than 200. The message is shown to the user. */
+export class HttpError extends Error {
+  readonly status: number
+  constructor(status: number, message: string) {
+    super(message)
+    this.status = status
+  }
+}
+
+/**
+ * Dispatches to the first matching route. Unknown paths under `prefix` get 404; paths outside it are left unhandled.
+ */
+export function createRouter(prefix: string, routes: readonly Route[]): HttpHandler {
+  const table = routes.map((route) => ({ route, segments: route.path.split('/') }))
+  return async ({ method, path, query, search, body }) => {
+    if (path !== prefix && !path.startsWith(`${prefix}/`)) return undefined
+    const segments = (path.length > 1 && path.endsWith('/') ? path.slice(0, -1) : path).split('/')
+    const matching = table.filter((entry) => matchesPath(entry.segments, segments))
+    const found = matching.find(({ route }) => route.method === method)
+    if (found === undefined) {
+      return matching.length > 0
+        ? json(405, `method ${method} is not allowed here`)
+        : json(404, `no such path: ${path}`)
+    }
+    const parameter = (name: string) => segments[found.segments.indexOf(`{${name}}`)] ?? ''
+    const bytes = (name: string) =>
+      search === undefined
+        ? new TextEncoder().encode(query.get(name) ?? '')
+        : percentDecode(rawQueryValue(search, name))
+    try {
+      return json(200, await found.route.handle({ query, body, bytes, parameter }))
+    } catch (error) {
+      if (error instanceof HttpError) return json(error.status, error.message)
+      if (isInvalidRequest(error)) return json(400, (error as Error).message)
+      throw error
+    }
+  }
+}
+
+/** True for the validation errors that any route may throw. */
+export function isInvalidRequest(error: unknown): boolean {
+  return [InvalidArgumentError, InvalidMetadataError, PdLimitError].some((type) => error instanceof type)
+}
+
+/** @param search the query string, with or without the leading `?` */
+function rawQueryValue(search: string, name: string): string {
+  const pairs = search.replace(/^\?/, '').split('&')
+  return pairs.find((pair) => pair.startsWith(`${name}=`))?.slice(name.length + 1) ?? ''
+}
+
+function matchesPath(pattern: readonly string[], segments: readonly string[]): boolean {
+  return (
+    pattern.length === segments.length &&
+    pattern.every((part, index) => (part.startsWith('{') ? segments[index] !== '' : part === segments[index]))
+  )
+}
+
+function json(status: number, value: Json | RawJson): HttpResponse {
+  const text = value instanceof RawJson ? value.text : formatJson(value)
+  return { status, contentType: 'application/json; charset=UTF-8', body: `${text}\n` }
+}
+
+/** Decodes a percent-encoded segment to raw bytes, without UTF-8 decoding. @throws HttpError */
+export function percentDecode(segment: string): Uint8Array {
+  const bytes: number[] = []
+  for (let at = 0; at < segment.length; at++) {
+    const unit = segment.charCodeAt(at)
+    if (unit !== 0x25) {
+      // '+' decodes to a space, as in Go's QueryUnescape.
+      bytes.push(unit === 0x2b ? 0x20 : unit)
+      continue
+    }
+    const digits = segment.slice(at + 1, at + 3)
+    if (!/^[0-9a-fA-F]{2}$/.test(digits)) throw new HttpError(400, `invalid URL escape "%${digits}"`)
+    bytes.push(Number.parseInt(digits, 16))
+    at += 2
+  }
+  return Uint8Array.from(bytes)
+}

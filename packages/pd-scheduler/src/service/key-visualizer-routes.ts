@@ -1,0 +1,82 @@
+import { type Clock, compareBytes, type MaybePromise, sleep, toHex } from '@stratakv/core'
+import type { Heatmap } from '../key-visualizer/heatmap.ts'
+import type { Traffic } from '../key-visualizer/traffic.ts'
+import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
+import { hexKey, integerQuery } from './http-parameters.ts'
+import { HttpError, type Route } from './http-routes.ts'
+import { RawJson } from './json-format.ts'
+
+/** Values of the `type` query parameter. Default: `integration`. */
+const heatmapTypes: Readonly<Record<string, readonly (keyof Traffic)[]>> = {
+  integration: ['bytesWritten', 'bytesRead'],
+  written_bytes: ['bytesWritten'],
+  read_bytes: ['bytesRead'],
+  written_keys: ['keysWritten'],
+  read_keys: ['keysRead'],
+}
+
+const maxRowCount = 1536
+const defaultRangeSeconds = 6 * 3600
+/** Building a heatmap yields to the event loop after this long. */
+const maxBusyMs = 5
+
+/**
+ * The Key Visualizer heatmap, with the parameters and response format of TiDB Dashboard's
+ * `/dashboard/api/keyvisual/heatmaps` (pkg/keyvisual/service.go). The extra field `gaps` lists the columns without
+ * data; their values are 0.
+ */
+export function keyVisualizerRoutes(pd: EmbeddedPlacementDriver): Route[] {
+  return [
+    {
+      method: 'GET',
+      path: '/keyvisual/heatmaps',
+      handle: async ({ query }) => {
+        const type = query.get('type') || 'integration'
+        const kinds = heatmapTypes[type]
+        if (kinds === undefined) throw new HttpError(400, `type must be one of ${Object.keys(heatmapTypes).join(', ')}`)
+        const to = integerQuery(query, 'endtime') ?? Math.ceil(pd.clock.unixMs() / 1000)
+        const from = integerQuery(query, 'starttime') ?? to - defaultRangeSeconds
+        const startKey = hexKey(query.get('startkey') ?? '')
+        const endKey = hexKey(query.get('endkey') ?? '')
+        if (from >= to) throw new HttpError(400, 'starttime must be before endtime')
+        if (endKey.length > 0 && compareBytes(startKey, endKey) >= 0) {
+          throw new HttpError(400, 'startkey must be before endkey')
+        }
+        const yieldIfDue = createYielder(pd.clock)
+        const heatmapQuery = { startKey, endKey, fromMs: from * 1000, toMs: to * 1000, kinds, maxRowCount }
+        return new RawJson(
+          await serializeHeatmap(await pd.keyVisualizer.query(heatmapQuery, yieldIfDue), type, yieldIfDue),
+        )
+      },
+    },
+  ]
+}
+
+async function serializeHeatmap(
+  { timesMs, keys, columns }: Heatmap,
+  type: string,
+  yieldIfDue: () => MaybePromise<void>,
+): Promise<string> {
+  const lists: string[] = []
+  for (const column of columns) {
+    lists.push(`[${(column ?? new Float64Array(keys.length - 1)).map(Math.round).join(',')}]`)
+    await yieldIfDue()
+  }
+  const timeAxis = timesMs.map((ms) => Math.round(ms / 1000))
+  // TiDB Dashboard uses table names as labels where it knows them, and the key otherwise.
+  const keyAxis = keys.map((key) => toHex(key).toLowerCase()).map((key) => ({ key, labels: [key] }))
+  const gaps = columns.flatMap((column, index) => (column === undefined ? [index] : []))
+  const [times, axis] = [JSON.stringify(timeAxis), JSON.stringify(keyAxis)]
+  return `{"timeAxis":${times},"keyAxis":${axis},"data":{"${type}":[${lists.join(',')}]},"gaps":${JSON.stringify(gaps)}}`
+}
+
+/** Returns a function that yields to the event loop if `maxBusyMs` has passed since it last did. */
+function createYielder(clock: Clock): () => MaybePromise<void> {
+  let since = clock.now()
+  return () => {
+    if (clock.now() - since < maxBusyMs) return undefined
+    return sleep(clock, 0).then(() => {
+      since = clock.now()
+    })
+  }
+}

@@ -1,0 +1,114 @@
+import { KeyspaceConfigConflictError, KeyspaceNotFoundError } from '../keyspace-errors.ts'
+import { type Keyspace, type KeyspaceConfig, parseKeyspaceState } from '../keyspace-record.ts'
+import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
+import { integerQuery, nameParameter } from './http-parameters.ts'
+import { HttpError, type Route, type RouteRequest } from './http-routes.ts'
+import { parseJsonObjectBody } from './json-body.ts'
+import type { Json } from './json-format.ts'
+import { formatKeyspaceError, isKeyspaceRequestError } from './keyspace-errors.ts'
+
+/** Keyspace routes under `/pd/api/v2`, used by `pd-ctl keyspace` (pd v8.5, server/apiv2/handlers/keyspace.go). */
+export function keyspaceRoutes({ keyspaces }: EmbeddedPlacementDriver): Route[] {
+  const keyspaceOf = (call: RouteRequest): Keyspace => {
+    const name = nameParameter(call, 'name')
+    return requireKeyspace(keyspaces.byName(name), name)
+  }
+  const route = (
+    method: Route['method'],
+    path: string,
+    handle: (call: RouteRequest) => Json | Promise<Json>,
+  ): Route => ({
+    method,
+    path: `/keyspaces${path}`,
+    handle: (call) => withKeyspaceStatus(() => handle(call)),
+  })
+  return [
+    route('POST', '', async ({ body }) => {
+      const { name, config } = parseJsonObjectBody(body)
+      return keyspaceJson(await keyspaces.create({ name: requireString(name, 'name'), config: configOf(config) }))
+    }),
+    route('POST', '/id', async ({ body }) => {
+      const { id, name, config } = parseJsonObjectBody(body)
+      if (typeof id !== 'number') throw new HttpError(500, 'keyspace id is empty')
+      return keyspaceJson(await keyspaces.create({ id, name: requireString(name, 'name'), config: configOf(config) }))
+    }),
+    route('GET', '', ({ query }) => {
+      const from = integerQuery(query, 'page_token') ?? 0
+      const limit = integerQuery(query, 'limit') ?? 0
+      const found = keyspaces.all().filter(({ id }) => id >= from)
+      const next = limit > 0 ? found[limit] : undefined
+      const page = limit > 0 ? found.slice(0, limit) : found
+      return { keyspaces: page.length === 0 ? null : page.map(keyspaceJson), next_page_token: String(next?.id ?? '') }
+    }),
+    route('GET', '/{name}', (call) => keyspaceJson(keyspaceOf(call))),
+    route('GET', '/id/{id}', (call) => {
+      const id = Number(call.parameter('id'))
+      if (!Number.isInteger(id)) throw new HttpError(500, 'invalid keyspace id')
+      return keyspaceJson(requireKeyspace(keyspaces.byId(id), id))
+    }),
+    route('PATCH', '/{name}/config', async (call) => {
+      const { config, preconditions } = parseJsonObjectBody(call.body)
+      const { id } = keyspaceOf(call)
+      return keyspaceJson(
+        await keyspaces.changeConfig(id, changesOf(config, 'config'), changesOf(preconditions, 'preconditions')),
+      )
+    }),
+    route('PUT', '/{name}/state', async (call) => {
+      const { state: text } = parseJsonObjectBody(call.body)
+      const state = parseKeyspaceState(String(text))
+      if (state === undefined) throw new HttpError(400, `unknown target state: ${text}`)
+      return keyspaceJson(await keyspaces.setState(keyspaceOf(call).id, state))
+    }),
+  ]
+}
+
+/** A keyspace in PD's JSON. */
+function keyspaceJson({ id, name, state, createdAt, stateChangedAt, config }: Keyspace): Json {
+  return {
+    id,
+    name,
+    state: state.toUpperCase(),
+    created_at: createdAt,
+    state_changed_at: stateChangedAt,
+    config: Object.keys(config).length === 0 ? undefined : config,
+  }
+}
+
+function requireKeyspace(keyspace: Keyspace | undefined, nameOrId: string | number): Keyspace {
+  if (keyspace === undefined) throw new KeyspaceNotFoundError(nameOrId)
+  return keyspace
+}
+
+/** Converts errors to PD's status codes and messages. PD returns 500 for most invalid requests. */
+async function withKeyspaceStatus(handle: () => Json | Promise<Json>): Promise<Json> {
+  try {
+    return await handle()
+  } catch (error) {
+    if (!isKeyspaceRequestError(error)) throw error
+    throw new HttpError(error instanceof KeyspaceConfigConflictError ? 409 : 500, formatKeyspaceError(error))
+  }
+}
+
+function requireString(value: unknown, name: string): string {
+  if (typeof value !== 'string') throw new HttpError(400, `${name} must be a string`)
+  return value
+}
+
+function configOf(value: unknown): KeyspaceConfig {
+  const entries = [...changesOf(value, 'config')].map(
+    ([key, text]) => [key, requireString(text, `config ${key}`)] as const,
+  )
+  return Object.fromEntries(entries)
+}
+
+/** Parses entries as in a JSON merge patch: `null` means that the entry is absent. */
+function changesOf(value: unknown, name: string): Map<string, string | undefined> {
+  if (value === undefined || value === null) return new Map()
+  if (typeof value !== 'object' || Array.isArray(value)) throw new HttpError(400, `${name} should be a JSON object`)
+  return new Map(
+    Object.entries(value).map(([key, text]) => [
+      key,
+      text === null ? undefined : requireString(text, `${name} ${key}`),
+    ]),
+  )
+}

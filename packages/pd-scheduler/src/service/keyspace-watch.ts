@@ -1,0 +1,54 @@
+import { type MethodBinding, streaming } from '@stratakv/core'
+import { keyspaceMethods } from '@stratakv/proto'
+import type { KeyspaceMeta, WatchKeyspacesRequest } from '@stratakv/proto/keyspacepb'
+import type { Keyspace } from '../keyspace-record.ts'
+import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
+import { checkClusterId, checkForwarding, responseHeader, toStatusError } from './pd-call.ts'
+
+/**
+ * Sends all keyspaces in the first message, then each keyspace that is created or changed. A slow reader may miss
+ * intermediate states but always gets the latest, so at most one state per keyspace is buffered.
+ */
+export function watchKeyspacesBinding(
+  pd: EmbeddedPlacementDriver,
+  toMessage: (keyspace: Keyspace) => KeyspaceMeta,
+): MethodBinding {
+  return streaming(keyspaceMethods.watchKeyspaces, (stream) => {
+    const waiting = new Map<number, Keyspace>()
+    let isFull = false
+    let unsubscribe: (() => void) | undefined
+    const send = () => {
+      if (isFull || waiting.size === 0) return
+      const keyspaces = [...waiting.values()].map(toMessage)
+      waiting.clear()
+      isFull = !stream.write({ header: responseHeader(pd), keyspaces })
+    }
+    const add = (keyspace: Keyspace) => {
+      waiting.set(keyspace.id, keyspace)
+      send()
+    }
+    const start = ({ header }: WatchKeyspacesRequest) => {
+      try {
+        checkForwarding(pd, stream)
+        checkClusterId(pd, header)
+        pd.checkBootstrapped()
+      } catch (error) {
+        stream.fail(toStatusError(error))
+        return
+      }
+      if (stream.signal.aborted) return
+      for (const keyspace of pd.keyspaces.all()) waiting.set(keyspace.id, keyspace)
+      unsubscribe = pd.keyspaces.subscribe(add)
+      send()
+    }
+    stream.onMessage(start)
+    stream.onDrain(() => {
+      isFull = false
+      send()
+    })
+    stream.signal.addEventListener('abort', () => {
+      unsubscribe?.()
+      waiting.clear()
+    })
+  })
+}

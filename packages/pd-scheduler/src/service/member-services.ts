@@ -1,0 +1,235 @@
+import {
+  checkArgument,
+  is,
+  type MethodBinding,
+  type Rpc,
+  RpcStatusError,
+  type RpcStream,
+  rpcStatus,
+  type StreamHandler,
+  streaming,
+  unary,
+} from '@stratakv/core'
+import { etcdClusterMethods, pdMethods } from '@stratakv/proto'
+import { Member as EtcdMember, MemberListResponse } from '@stratakv/proto/etcdserverpb'
+import { ErrorType, GetClusterInfoResponse, GetMembersResponse, Member, ServiceMode } from '@stratakv/proto/pdpb'
+import { isMember } from '../argument-checks.ts'
+import type { MemberInfo } from '../member/member-info.ts'
+import type { PlacementDriverMember } from '../member/placement-driver-member.ts'
+import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
+import { forwardToLeader, isForwarded } from './etcd-forwarding.ts'
+import { type PdServicesDeps, pdBindings, pdServices } from './services.ts'
+
+export interface MemberServicesDeps extends PdServicesDeps {
+  /** Transport to the other members. */
+  readonly rpc: Rpc
+}
+
+/**
+ * All RPCs served at one member's address: those of {@link pdServices}, plus the internal member-to-member RPCs.
+ *
+ * Every member reports who the leader is. Everything else is served only by the leader. Followers forward etcd KV
+ * requests to the leader and reject the rest with UNAVAILABLE and the message `not leader`, which makes clients
+ * rediscover the leader. Open streams fail in the same way when the leader steps down.
+ */
+export function memberServices(member: PlacementDriverMember, deps: MemberServicesDeps): MethodBinding[] {
+  checkArgument('member', member, isMember)
+  checkArgument('deps', deps, is.having({ clock: is.clock, telemetry: is.telemetry, rpc: is.rpc }))
+  const dispatcher = new LeaderDispatcher(member, deps)
+  const onEveryMember = [getMembers(member), getClusterInfo(member), memberList(member)]
+  const paths = new Set(onEveryMember.map(({ method }) => method.path))
+  // The list of methods does not depend on the PD instance, so a placeholder is enough.
+  const leaderOnly = pdBindings(noDriver, deps).filter(({ method }) => !paths.has(method.path))
+  return [...member.methods, ...onEveryMember, ...leaderOnly.map((binding) => dispatcher.bind(binding))]
+}
+
+/** Placeholder used only to enumerate the methods. The handlers created with it are never called. */
+const noDriver: EmbeddedPlacementDriver = new Proxy({} as EmbeddedPlacementDriver, { get: () => noDriver })
+
+function notLeader(): RpcStatusError {
+  return new RpcStatusError(rpcStatus.unavailable, 'not leader')
+}
+
+/** Dispatches calls to the PD instance of the current leader term. The handlers are recreated for each term. */
+class LeaderDispatcher {
+  readonly #member: PlacementDriverMember
+  readonly #deps: MemberServicesDeps
+  readonly #streams = new Set<LeaderStream>()
+  #driver: EmbeddedPlacementDriver | undefined
+  #bindings = new Map<string, MethodBinding>()
+
+  constructor(member: PlacementDriverMember, deps: MemberServicesDeps) {
+    this.#member = member
+    this.#deps = deps
+    member.subscribe(() => {
+      const { current } = member
+      for (const stream of this.#streams) if (stream.driver !== current) stream.failNotLeader()
+    })
+  }
+
+  bind({ style, method }: MethodBinding): MethodBinding {
+    if (style === 'unary') {
+      return unary(method, (request, call) => {
+        if (this.#member.current === undefined && isForwarded(method)) {
+          return forwardToLeader(this.#member, this.#deps.rpc, method, request, call)
+        }
+        const { binding } = this.#find(method.path)
+        return (binding as MethodBinding & { style: 'unary' }).handle(request, call)
+      })
+    }
+    return streaming(method, (stream) => {
+      try {
+        const { binding, driver } = this.#find(method.path)
+        const leaderStream = new LeaderStream(stream, driver, () => this.#streams.delete(leaderStream))
+        this.#streams.add(leaderStream)
+        ;(binding.handle as StreamHandler<unknown, unknown>)(leaderStream)
+      } catch (error) {
+        if (!(error instanceof RpcStatusError)) throw error
+        stream.fail(error)
+      }
+    })
+  }
+
+  /** @throws RpcStatusError */
+  #find(path: string): { readonly binding: MethodBinding; readonly driver: EmbeddedPlacementDriver } {
+    const { current } = this.#member
+    if (current === undefined) throw notLeader()
+    if (current !== this.#driver) {
+      this.#driver = current
+      this.#bindings = new Map(pdServices(current, this.#deps).map((binding) => [binding.method.path, binding]))
+    }
+    return { binding: this.#bindings.get(path)!, driver: current }
+  }
+}
+
+/** A stream that fails when its PD instance loses leadership. To the handler, this looks like a client cancellation. */
+class LeaderStream implements RpcStream<unknown, unknown> {
+  readonly driver: EmbeddedPlacementDriver
+  readonly #inner: RpcStream<unknown, unknown>
+  readonly #abort = new AbortController()
+  readonly #unregister: () => void
+  #isClosed = false
+
+  constructor(inner: RpcStream<unknown, unknown>, driver: EmbeddedPlacementDriver, unregister: () => void) {
+    this.driver = driver
+    this.#inner = inner
+    this.#unregister = unregister
+    inner.signal.addEventListener('abort', () => this.#end())
+  }
+
+  get signal(): AbortSignal {
+    return this.#abort.signal
+  }
+
+  get peer(): string {
+    return this.#inner.peer
+  }
+
+  metadata(name: string): string | undefined {
+    return this.#inner.metadata(name)
+  }
+
+  onMessage(receive: (message: unknown) => void): void {
+    this.#inner.onMessage((message) => {
+      if (!this.#isClosed) receive(message)
+    })
+  }
+
+  onHalfClose(notify: () => void): void {
+    this.#inner.onHalfClose(() => {
+      if (!this.#isClosed) notify()
+    })
+  }
+
+  onDrain(notify: () => void): void {
+    this.#inner.onDrain(() => {
+      if (!this.#isClosed) notify()
+    })
+  }
+
+  write(message: unknown): boolean {
+    return this.#isClosed || this.#inner.write(message)
+  }
+
+  pause(): void {
+    this.#inner.pause()
+  }
+
+  resume(): void {
+    this.#inner.resume()
+  }
+
+  end(): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#unregister()
+    this.#inner.end()
+  }
+
+  fail(error: RpcStatusError): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#unregister()
+    this.#inner.fail(error)
+  }
+
+  failNotLeader(): void {
+    if (this.#isClosed) return
+    this.#end()
+    this.#inner.fail(notLeader())
+  }
+
+  #end(): void {
+    this.#isClosed = true
+    this.#unregister()
+    this.#abort.abort()
+  }
+}
+
+function getMembers(member: PlacementDriverMember): MethodBinding {
+  return unary(pdMethods.getMembers, () => {
+    const { members, leader, clusterId, self, current } = member
+    // Do not advertise this member as the leader before it starts serving or after its lease has expired: it would
+    // reject the clients' requests.
+    const isServing = leader !== undefined && (leader.id !== self.id || current !== undefined)
+    const servingLeader = isServing ? pdMember(leader) : undefined
+    return GetMembersResponse.create({
+      // Without the error, a client could adopt 0 as the cluster id.
+      header: {
+        clusterId: clusterId ?? 0n,
+        error:
+          clusterId === undefined
+            ? { type: ErrorType.NOT_BOOTSTRAPPED, message: 'this member has not joined a cluster yet' }
+            : undefined,
+      },
+      members: members.map(pdMember),
+      leader: servingLeader,
+      etcdLeader: servingLeader,
+    })
+  })
+}
+
+function getClusterInfo(member: PlacementDriverMember): MethodBinding {
+  return unary(pdMethods.getClusterInfo, () =>
+    GetClusterInfoResponse.create({
+      header: { clusterId: member.clusterId ?? 0n, error: undefined },
+      serviceModes: [ServiceMode.PD_SVC_MODE],
+    }),
+  )
+}
+
+function memberList(member: PlacementDriverMember): MethodBinding {
+  return unary(etcdClusterMethods.memberList, () => {
+    const { members, clusterId, self } = member
+    return MemberListResponse.create({
+      header: { clusterId: clusterId ?? 0n, memberId: BigInt(self.id), revision: 0, raftTerm: 0 },
+      members: members.map(({ id, name, clientUrls }) =>
+        EtcdMember.create({ id: BigInt(id), name, clientURLs: [...clientUrls] }),
+      ),
+    })
+  })
+}
+
+function pdMember({ id, name, clientUrls }: MemberInfo): Member {
+  return Member.create({ name, memberId: BigInt(id), clientUrls: [...clientUrls] })
+}

@@ -1,0 +1,251 @@
+import { equalBytes, fromHex, type RegionId, type StoreId } from '@stratakv/core'
+import { formatGoDuration } from '../go-duration.ts'
+import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
+import type { RegionState } from '../region-state.ts'
+import type { OperatorRecord } from '../schedule/operator.ts'
+import { isVoter } from '../schedule/operator-step.ts'
+import { storeIds } from '../schedule/region-health.ts'
+import { integerQuery } from './http-parameters.ts'
+import { HttpError, type Route, type RouteRequest } from './http-routes.ts'
+import { type JsonObject, parseJsonObjectBody } from './json-body.ts'
+import { scatterRegions } from './region-change-routes.ts'
+
+/**
+ * Routes for `pd-ctl operator`: show, add and cancel. Invalid requests get status 400; a missing operator gets 500, as
+ * in PD.
+ */
+export function operatorRoutes(pd: EmbeddedPlacementDriver): Route[] {
+  const { coordinator } = pd
+  return [
+    {
+      method: 'GET',
+      path: '/operators',
+      handle: ({ query }) => {
+        const kinds = query.getAll('kind')
+        const running = coordinator.operators.runningRecords()
+        return running.filter(({ kind }) => kinds.length === 0 || kinds.includes(kind)).map(formatOperator)
+      },
+    },
+    {
+      method: 'GET',
+      path: '/operators/records',
+      handle: ({ query }) => {
+        const fromMs = (integerQuery(query, 'from') ?? 0) * 1000
+        return coordinator
+          .records()
+          .filter((record) => (finishedUnixMs(record) ?? 0) >= Math.max(1, fromMs))
+          .map(formatFinished)
+      },
+    },
+    {
+      method: 'GET',
+      path: '/operators/{id}',
+      handle: (call) => {
+        const record = coordinator.record(idOf(call))
+        if (record === undefined) throw new HttpError(500, 'operator not found')
+        return `status: ${statusNames[record.status]}, operator: ${formatOperator(record)}`
+      },
+    },
+    {
+      method: 'DELETE',
+      path: '/operators/{id}',
+      handle: (call) => {
+        if (!coordinator.cancel(idOf(call))) throw new HttpError(500, 'operator not found')
+        return 'The pending operator is canceled.'
+      },
+    },
+    {
+      method: 'POST',
+      path: '/operators',
+      handle: ({ body }) => {
+        const request = parseJsonObjectBody(body)
+        if (request.name === 'scatter-regions') {
+          return { 'processed-percentage': scatterRegions(pd, request, 'region_ids').percentage, error: '' }
+        }
+        if (!create(pd, request)) throw new HttpError(500, describeBlocker(pd, request))
+        return 'The operator is created.'
+      },
+    },
+  ]
+}
+
+const statusNames = {
+  running: 'RUNNING',
+  success: 'SUCCESS',
+  timeout: 'TIMEOUT',
+  cancelled: 'CANCEL',
+  replaced: 'REPLACE',
+} as const
+
+/** When the operator finished; `undefined` while it is running. */
+export function finishedUnixMs({ startedUnixMs, startedAt, finishedAt }: OperatorRecord): number | undefined {
+  return finishedAt === undefined ? undefined : startedUnixMs + finishedAt - startedAt
+}
+
+function formatFinished(record: OperatorRecord): string {
+  const finishedMs = finishedUnixMs(record) ?? record.startedUnixMs
+  const duration = formatGoDuration(finishedMs - record.startedUnixMs)
+  return `${formatOperator(record)} (finishAt:${new Date(finishedMs).toISOString()}, duration:${duration})`
+}
+
+/** Formats an operator as PD does, followed by the reason if it failed. */
+function formatOperator(record: OperatorRecord): string {
+  const { reason, brief, kind, regionId, epoch, startedUnixMs, stepIndex, steps, status, failureReason } = record
+  const started = new Date(startedUnixMs).toISOString()
+  const list = steps.map((step) => `{${step}}`).join(', ')
+  const end =
+    status === 'running'
+      ? ''
+      : status === 'success'
+        ? ' finished'
+        : ` ${status}${failureReason && `: ${failureReason}`}`
+  return (
+    `${reason} {${brief}} (kind:${kind}, region:${regionId}(${epoch.version}, ${epoch.confVer}), createAt:${started}, ` +
+    `startAt:${started}, currentStep:${stepIndex}, size:${record.sizeMiB}, steps:[${list}])${end}`
+  )
+}
+
+/** Explains why a valid operator could not be started. */
+function describeBlocker({ coordinator }: EmbeddedPlacementDriver, request: JsonObject): string {
+  const id = number(request, request.name === 'merge-region' ? 'source_region_id' : 'region_id')
+  if (coordinator.operators.running(id) !== undefined) return `region ${id} already has an operator`
+  if (!coordinator.canDispatch(id)) return `the leader of region ${id} has no heartbeat stream to PD`
+  return 'the region already has the requested placement, or a store has reached its store-limit'
+}
+
+/**
+ * Starts the operator that `request` describes.
+ * @returns false if it cannot start now
+ * @throws HttpError if the request is invalid
+ */
+function create(pd: EmbeddedPlacementDriver, request: JsonObject): boolean {
+  const { coordinator } = pd
+  const name = String(request.name)
+  if (name === 'merge-region') {
+    const [source, target] = [regionOf(pd, request, 'source_region_id'), regionOf(pd, request, 'target_region_id')]
+    if (!areAdjacent(source, target)) throw new HttpError(400, 'the two regions are not adjacent')
+    return coordinator.merge(source.region.id, target.region.id)
+  }
+  const state = regionOf(pd, request, 'region_id')
+  const { id } = state.region
+  const all = storeIds(state.region.peers)
+  const voterStores = storeIds(state.region.peers.filter(isVoter))
+  const relocate = (voters: readonly StoreId[], leader?: StoreId, learners?: readonly StoreId[]) =>
+    coordinator.relocate(id, `admin-${name}`, voters, leader, learners)
+  switch (name) {
+    case 'transfer-leader':
+      return relocate(voterStores, requirePeerOn(voterStores, number(request, 'to_store_id')))
+    case 'add-peer':
+      return relocate([...voterStores, requireNoPeerOn(pd, voterStores, number(request, 'store_id'))])
+    case 'add-learner': {
+      const learners = all.filter((store) => !voterStores.includes(store))
+      return relocate(voterStores, undefined, [...learners, requireNoPeerOn(pd, all, number(request, 'store_id'))])
+    }
+    case 'remove-peer': {
+      const remaining = without(all, number(request, 'store_id'))
+      const voters = remaining.filter((store) => voterStores.includes(store))
+      return relocate(
+        voters,
+        undefined,
+        remaining.filter((store) => !voterStores.includes(store)),
+      )
+    }
+    case 'transfer-peer':
+      return relocate([
+        ...without(voterStores, number(request, 'from_store_id')),
+        requireNoPeerOn(pd, voterStores, number(request, 'to_store_id')),
+      ])
+    case 'transfer-region': {
+      const stores = numbers(request, 'to_store_ids')
+      for (const store of stores) if (!all.includes(store)) requireNoPeerOn(pd, all, store)
+      const roles = rolesOf(request, stores.length)
+      if (roles === undefined) return relocate(stores)
+      const learners = stores.filter((_, index) => roles[index] === 'learner')
+      const leader = stores.find((_, index) => roles[index] === 'leader')
+      const voters = stores.filter((store) => !learners.includes(store))
+      if (voters.length === 0) throw new HttpError(400, 'a region needs at least one voter')
+      return relocate(voters, leader, learners)
+    }
+    case 'split-region':
+      return coordinator.split(id, policyOf(request), keysOf(request))
+    case 'scatter-region':
+      return coordinator.scatter([id], String(request.group ?? '')).length === 0
+    default:
+      throw new HttpError(400, `unknown operator ${name}`)
+  }
+}
+
+function number(request: JsonObject, name: string): number {
+  const value = request[name]
+  if (typeof value !== 'number' || !Number.isSafeInteger(value)) throw new HttpError(400, `${name} should be a number`)
+  return value
+}
+
+function numbers(request: JsonObject, name: string): number[] {
+  const value = request[name]
+  if (!Array.isArray(value) || value.length === 0 || !value.every(Number.isSafeInteger))
+    throw new HttpError(400, `${name} should be a list of numbers`)
+  return [...new Set(value as number[])]
+}
+
+function regionOf(pd: EmbeddedPlacementDriver, request: JsonObject, name: string): RegionState {
+  const id: RegionId = number(request, name)
+  const state = pd.regions.byId(id)
+  if (state === undefined) throw new HttpError(400, `region ${id} not found`)
+  return state
+}
+
+function requirePeerOn(voterStores: readonly StoreId[], id: StoreId): StoreId {
+  if (!voterStores.includes(id)) throw new HttpError(400, `region has no such peer in store ${id}`)
+  return id
+}
+
+function requireNoPeerOn(pd: EmbeddedPlacementDriver, voterStores: readonly StoreId[], id: StoreId): StoreId {
+  const record = pd.storeRecord(id)
+  if (record === undefined || record.meta.state === 'tombstone') throw new HttpError(400, `store ${id} not found`)
+  if (voterStores.includes(id)) throw new HttpError(400, `region already has a peer in store ${id}`)
+  return id
+}
+
+function without(voterStores: readonly StoreId[], id: StoreId): StoreId[] {
+  requirePeerOn(voterStores, id)
+  return voterStores.filter((other) => other !== id)
+}
+
+const peerRoles = ['leader', 'voter', 'follower', 'learner'] as const
+
+/** One role per store. `undefined` if the request has no roles, in which case all peers are voters. */
+function rolesOf({ peer_roles: roles }: JsonObject, count: number): (typeof peerRoles)[number][] | undefined {
+  if (roles === undefined || roles === null) return undefined
+  const isValid = Array.isArray(roles) && roles.length === count && roles.every((role) => peerRoles.includes(role))
+  if (!isValid) throw new HttpError(400, `peer_roles must have one of ${peerRoles.join(', ')} for each store`)
+  return roles
+}
+
+const policies = { scan: 'scan', approximate: 'approximate', usekey: 'use-keys' } as const
+
+function policyOf(request: JsonObject): 'scan' | 'approximate' | 'use-keys' {
+  const name = String(request.policy ?? 'scan').toLowerCase()
+  if (name === 'scan' || name === 'approximate' || name === 'usekey') return policies[name]
+  throw new HttpError(400, `policy must be scan, approximate or usekey, got ${name}`)
+}
+
+function keysOf({ keys = [] }: JsonObject): Uint8Array[] {
+  if (!Array.isArray(keys)) throw new HttpError(400, 'keys should be a list of hex strings')
+  try {
+    return keys.map((key) => fromHex(String(key)))
+  } catch {
+    throw new HttpError(400, 'keys should be a list of hex strings')
+  }
+}
+
+function areAdjacent({ region: remaining }: RegionState, { region: right }: RegionState): boolean {
+  const follows = (before: Uint8Array, after: Uint8Array) => before.length > 0 && equalBytes(before, after)
+  return follows(remaining.endKey, right.startKey) || follows(right.endKey, remaining.startKey)
+}
+
+function idOf(call: RouteRequest): RegionId {
+  const text = call.parameter('id')
+  if (!/^\d{1,15}$/.test(text)) throw new HttpError(400, `"${text}" is not a valid id`)
+  return Number(text)
+}

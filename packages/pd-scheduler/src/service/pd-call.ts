@@ -1,0 +1,128 @@
+import {
+  AssertionError,
+  ClosedError,
+  isPromise,
+  type MaybePromise,
+  type MethodBinding,
+  type MethodDefinition,
+  type RpcCall,
+  RpcStatusError,
+  rpcStatus,
+  StrataError,
+  unary,
+} from '@stratakv/core'
+import type { MessageDefinition } from '@stratakv/proto'
+import { ErrorType, type RequestHeader, type ResponseHeader } from '@stratakv/proto/pdpb'
+import { NotBootstrappedError, PdBusyError, StoreTombstoneError } from '../errors.ts'
+import { PdNotLeaderError } from '../member/member-errors.ts'
+import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
+
+/** The preconditions of an RPC. Each level includes the preceding ones (pd v6.1.0, server/grpc_service.go). */
+export type CallRule =
+  /** `open` is for clients that request the member list and do not know the cluster id yet. */
+  'open' | 'same-cluster' | 'bootstrapped'
+
+/** An error that is returned in the response header, with gRPC status OK. */
+export class HeaderError extends StrataError {
+  readonly code = 'PD_HEADER_ERROR'
+  readonly type: ErrorType
+  constructor(type: ErrorType, message: string, options?: ErrorOptions) {
+    super(message, options)
+    this.type = type
+  }
+}
+
+interface WithRequestHeader {
+  header: Pick<RequestHeader, 'clusterId'> | undefined
+}
+
+interface WithResponseHeader {
+  header: ResponseHeader | undefined
+}
+
+/**
+ * Binds a unary PD RPC: checks `rule`, adds the response header, and returns each error in the header or as a gRPC
+ * status, whichever clients expect.
+ */
+export function bindCall<Req extends WithRequestHeader, Res extends WithResponseHeader>(
+  pd: EmbeddedPlacementDriver,
+  method: MethodDefinition<Req, Res>,
+  reply: MessageDefinition<Res>,
+  rule: CallRule,
+  handle: (request: Req) => MaybePromise<Omit<Partial<Res>, 'header'>>,
+): MethodBinding {
+  const succeed = (fields: Omit<Partial<Res>, 'header'>): Res => {
+    const message = reply.create(fields as Partial<Res>)
+    message.header = responseHeader(pd)
+    return message
+  }
+  const fail = (error: unknown): Res => {
+    const message = reply.create()
+    message.header = responseHeader(pd, toHeaderError(error))
+    return message
+  }
+  return unary(method, (request, call) => {
+    try {
+      checkForwarding(pd, call)
+      if (rule !== 'open') checkClusterId(pd, request.header)
+      if (rule === 'bootstrapped') pd.checkBootstrapped()
+      const result = handle(request)
+      return isPromise(result) ? result.then(succeed).catch(fail) : succeed(result)
+    } catch (error) {
+      return fail(error)
+    }
+  })
+}
+
+export function responseHeader(pd: EmbeddedPlacementDriver, error?: HeaderError): ResponseHeader {
+  return { clusterId: pd.id, error: error && { type: error.type, message: error.message } }
+}
+
+/**
+ * Rejects calls that ask to be forwarded to another member, which is not supported.
+ * @throws RpcStatusError with a message that makes clients rediscover the leader
+ */
+export function checkForwarding(pd: EmbeddedPlacementDriver, call: RpcCall): void {
+  const host = call.metadata('pd-forwarded-host')
+  if (host === undefined || host === '') return
+  const wanted = withoutScheme(host)
+  if (pd.clientUrls.some((url) => withoutScheme(url) === wanted)) return
+  throw new RpcStatusError(rpcStatus.unavailable, `not leader: ${host} is not a member of this cluster`)
+}
+
+/** @throws RpcStatusError */
+export function checkClusterId(pd: EmbeddedPlacementDriver, header: WithRequestHeader['header']): void {
+  const requested = header?.clusterId ?? 0n
+  if (requested === pd.id) return
+  throw new RpcStatusError(rpcStatus.failedPrecondition, `mismatch cluster id, need ${pd.id} but got ${requested}`)
+}
+
+/**
+ * Converts an error to a header error if it has that form.
+ * @throws RpcStatusError for other expected errors. Unexpected errors are rethrown unchanged, so that they get reported
+ */
+export function toHeaderError(error: unknown): HeaderError {
+  if (error instanceof HeaderError) return error
+  if (error instanceof NotBootstrappedError) return new HeaderError(ErrorType.NOT_BOOTSTRAPPED, error.message)
+  if (error instanceof StoreTombstoneError) return new HeaderError(ErrorType.STORE_TOMBSTONE, error.message)
+  throw isBug(error) ? error : toStatusError(error)
+}
+
+function isBug(error: unknown): boolean {
+  return !(error instanceof StrataError) || error instanceof AssertionError
+}
+
+export function toStatusError(error: unknown): RpcStatusError {
+  if (error instanceof RpcStatusError) return error
+  const cause = { cause: error }
+  // This message makes clients rediscover the leader, which is also what they should do during shutdown.
+  if (error instanceof ClosedError || error instanceof PdNotLeaderError)
+    return new RpcStatusError(rpcStatus.unavailable, 'not leader', cause)
+  if (error instanceof PdBusyError) return new RpcStatusError(rpcStatus.resourceExhausted, error.message, cause)
+  const status = isBug(error) ? rpcStatus.internal : rpcStatus.unknown
+  return new RpcStatusError(status, error instanceof Error ? error.message : String(error), cause)
+}
+
+function withoutScheme(url: string): string {
+  return url.replace(/^https?:\/\//, '').replace(/\/$/, '')
+}

@@ -1,0 +1,156 @@
+import { toHex } from '@stratakv/core'
+import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
+import type { RegionState } from '../region-state.ts'
+import { isVoter } from '../schedule/operator-step.ts'
+import { regionJson, regionsJson } from './http-json.ts'
+import { hexKey, idParameter, integerQuery, keyOf, limitOf } from './http-parameters.ts'
+import { HttpError, percentDecode, type Route } from './http-routes.ts'
+import type { Json } from './json-format.ts'
+
+const noKey = new Uint8Array(0)
+
+/** Routes for `pd-ctl region` (pd v6.1.0, server/api/region.go). The list routes scan every region. */
+export function regionRoutes(pd: EmbeddedPlacementDriver): Route[] {
+  const { regions } = pd
+  const all = () => regions.scan(noKey, noKey, 0)
+  const checks = regionChecks(pd)
+  return [
+    {
+      method: 'GET',
+      path: '/region/id/{id}',
+      handle: (call) => orNull(regions.byId(idParameter(call))),
+    },
+    {
+      method: 'GET',
+      path: '/region/key/{key}',
+      handle: (call) => {
+        const bytes = percentDecode(call.parameter('key'))
+        const isHex = call.query.get('format') === 'hex'
+        return orNull(regions.byKey(isHex ? hexKey(new TextDecoder().decode(bytes)) : bytes))
+      },
+    },
+    { method: 'GET', path: '/regions', handle: () => regionsJson(all()) },
+    { method: 'GET', path: '/regions/count', handle: () => ({ count: regions.count, regions: null }) },
+    {
+      method: 'GET',
+      path: '/regions/key',
+      handle: (call) => {
+        const found = regions.scan(keyOf(call, 'key'), keyOf(call, 'end_key'), limitOf(call.query))
+        return regionsJson(found)
+      },
+    },
+    {
+      method: 'GET',
+      path: '/regions/store/{id}',
+      handle: (call) => regionsJson(regions.onStore(idParameter(call))),
+    },
+    {
+      method: 'GET',
+      path: '/regions/sibling/{id}',
+      handle: (call) => {
+        const id = idParameter(call)
+        const state = regions.byId(id)
+        if (state === undefined) throw new HttpError(404, `region ${id} not found`)
+        const { startKey, endKey } = state.region
+        const siblings = [regions.previousByKey(startKey), endKey.length === 0 ? undefined : regions.byKey(endKey)]
+        return regionsJson(siblings.filter((sibling) => sibling !== undefined))
+      },
+    },
+    {
+      method: 'GET',
+      path: '/regions/check/hist-size',
+      handle: ({ query }) => histogram(all(), (state) => state.approximateSizeMiB, integerQuery(query, 'bound'), 1),
+    },
+    {
+      method: 'GET',
+      path: '/regions/check/hist-keys',
+      handle: ({ query }) => histogram(all(), (state) => state.approximateKeyCount, integerQuery(query, 'bound'), 1000),
+    },
+    ...Object.entries(checks).map(([name, isListed]): Route => {
+      return { method: 'GET', path: `/regions/check/${name}`, handle: () => regionsJson(all().filter(isListed)) }
+    }),
+    ...Object.entries(sortKeys).map(([name, metricOf]): Route => {
+      return {
+        method: 'GET',
+        path: `/regions/${name}`,
+        handle: ({ query }) => regionsJson(topRegions(all(), metricOf, limitOf(query))),
+      }
+    }),
+    { method: 'GET', path: '/regions/range-holes', handle: () => holes(all()) },
+  ]
+}
+
+function orNull(state: RegionState | undefined): Json {
+  return state === undefined ? null : regionJson(state)
+}
+
+/** TiKV's defaults of `coprocessor.region-max-size` and `region-max-keys`: above one of them, a region is about to be split. */
+const maxRegionSizeMiB = 144
+const maxRegionKeyCount = 1_440_000
+
+/** The predicates of `pd-ctl region check`, by name. */
+export function regionChecks(pd: EmbeddedPlacementDriver): Readonly<Record<string, (state: RegionState) => boolean>> {
+  const isLeaving = (storeId: number) => pd.storeRecord(storeId)?.meta.state !== 'up'
+  return {
+    'miss-peer': ({ region }) => region.peers.length < pd.rules.index.peerCount(region),
+    'extra-peer': ({ region }) => region.peers.length > pd.rules.index.peerCount(region),
+    'pending-peer': ({ pendingPeers }) => pendingPeers.length > 0,
+    'down-peer': ({ downPeers }) => downPeers.length > 0,
+    'learner-peer': ({ region }) => region.peers.some((peer) => !isVoter(peer)),
+    'offline-peer': ({ region }) => region.peers.some(({ storeId }) => isLeaving(storeId)),
+    'empty-region': ({ approximateSizeMiB }) => approximateSizeMiB <= 1,
+    'oversized-region': ({ approximateSizeMiB, approximateKeyCount }) =>
+      approximateSizeMiB >= maxRegionSizeMiB || approximateKeyCount >= maxRegionKeyCount,
+    'undersized-region': ({ approximateSizeMiB, approximateKeyCount }) =>
+      approximateSizeMiB <= pd.placement.maxMergeRegionSizeMiB &&
+      approximateKeyCount <= pd.placement.maxMergeRegionKeys,
+  }
+}
+
+/** Sort keys of the top-N routes. */
+const sortKeys: Readonly<Record<string, (state: RegionState) => number>> = {
+  writeflow: (state) => state.bytesWritten,
+  readflow: (state) => state.bytesRead,
+  confver: ({ region }) => region.epoch.confVer,
+  version: ({ region }) => region.epoch.version,
+  size: (state) => state.approximateSizeMiB,
+  keys: (state) => state.approximateKeyCount,
+}
+
+/** Sorts in descending order. Ties stay in key order. */
+function topRegions(states: RegionState[], metricOf: (state: RegionState) => number, limit: number): RegionState[] {
+  return states.sort((left, right) => metricOf(right) - metricOf(left)).slice(0, limit)
+}
+
+/** Counts regions in equal-width buckets. Empty buckets are omitted. */
+function histogram(
+  states: readonly RegionState[],
+  metricOf: (state: RegionState) => number,
+  wanted: number | undefined,
+  minWidth: number,
+): Json {
+  const width = Math.max(minWidth, wanted ?? minWidth)
+  const counts = new Map<number, number>()
+  for (const state of states) {
+    const start = Math.floor(metricOf(state) / width) * width
+    counts.set(start, (counts.get(start) ?? 0) + 1)
+  }
+  return [...counts]
+    .sort(([left], [right]) => left - right)
+    .map(([start, count]) => ({ start, end: start + width - 1, count }))
+}
+
+/** Key ranges that no known region covers, each as a pair of hex keys. */
+function holes(states: readonly RegionState[]): Json {
+  const found: [string, string][] = []
+  let from = ''
+  let isOpen = states.length === 0
+  for (const { region } of states) {
+    const start = toHex(region.startKey)
+    if (start !== from) found.push([from, start])
+    from = toHex(region.endKey)
+    isOpen = from !== ''
+  }
+  if (isOpen) found.push([from, ''])
+  return found
+}

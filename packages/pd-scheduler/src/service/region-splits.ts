@@ -1,0 +1,52 @@
+import { type Clock, compareBytes, equalBytes, type RegionId, sleep } from '@stratakv/core'
+import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
+
+/** Poll interval and timeout for requested splits (pd v6.1.0, server/schedule/region_splitter.go). */
+const splitPollIntervalMs = 100
+const splitTimeoutMs = 60_000
+
+/** Splits regions at `keys` and waits for completion or the timeout. `ids` are the regions that start at the keys. */
+export async function splitAt(
+  pd: EmbeddedPlacementDriver,
+  clock: Clock,
+  keys: readonly Uint8Array[],
+): Promise<{ ids: RegionId[]; finishedPercentage: number }> {
+  const deadline = clock.now() + splitTimeoutMs
+  for (;;) {
+    const missing = keys.filter((key) => regionStartingAt(pd, key) === undefined)
+    const keysByRegion = byRegion(pd, missing)
+    // After a split, the two regions send their heartbeats separately. In between, some keys have no known region.
+    const isAwaitingHeartbeat = missing.some((key) => pd.regions.byKey(key) === undefined)
+    // Waiting is pointless if no leader has a heartbeat stream on which it could receive the operator.
+    const isStuck = !isAwaitingHeartbeat && ![...keysByRegion.keys()].some((id) => pd.coordinator.canDispatch(id))
+    if (clock.now() >= deadline || isStuck) {
+      const ids = keys.map((key) => regionStartingAt(pd, key)).filter((id) => id !== undefined)
+      return { ids: [...new Set(ids)], finishedPercentage: percentage(keys.length - missing.length, keys.length) }
+    }
+    // Retry in each round: a region that was just split may contain further keys, and a busy region may be free now.
+    for (const [id, inside] of keysByRegion) pd.coordinator.split(id, 'use-keys', inside)
+    await sleep(clock, splitPollIntervalMs)
+  }
+}
+
+function regionStartingAt(pd: EmbeddedPlacementDriver, key: Uint8Array): RegionId | undefined {
+  const region = pd.regions.byKey(key)?.region
+  return region !== undefined && equalBytes(region.startKey, key) ? region.id : undefined
+}
+
+function byRegion(pd: EmbeddedPlacementDriver, keys: readonly Uint8Array[]): Map<RegionId, Uint8Array[]> {
+  const found = new Map<RegionId, Uint8Array[]>()
+  for (const key of keys) {
+    const id = pd.regions.byKey(key)?.region.id
+    if (id === undefined) continue
+    const inside = found.get(id) ?? []
+    inside.push(key)
+    found.set(id, inside)
+  }
+  for (const inside of found.values()) inside.sort(compareBytes)
+  return found
+}
+
+export function percentage(done: number, all: number): number {
+  return all === 0 ? 100 : Math.floor((100 * done) / all)
+}

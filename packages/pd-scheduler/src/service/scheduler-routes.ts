@@ -1,0 +1,149 @@
+import { StrataError } from '@stratakv/core'
+import {
+  InvalidSchedulerError,
+  SchedulerExistsError,
+  SchedulerNotFoundError,
+  SchedulerStoreNotFoundError,
+  UnknownSchedulerTypeError,
+} from '../errors.ts'
+import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
+import type { SchedulerStatus } from '../schedule/scheduler-controller.ts'
+import type { SchedulerSet } from '../schedule/scheduler-set.ts'
+import { HttpError, type Route, type RouteRequest } from './http-routes.ts'
+import { parseJsonBody, parseJsonObjectBody } from './json-body.ts'
+import type { Json } from './json-format.ts'
+
+/**
+ * Routes for `pd-ctl scheduler`: show, add, remove, pause, resume and configure (pd v6.1.0, server/api/scheduler.go).
+ * The diagnostic route, from later PD versions, reports what a scheduler is doing and why.
+ */
+export function schedulerRoutes({ coordinator }: EmbeddedPlacementDriver): Route[] {
+  const { schedulers } = coordinator
+  return [
+    { method: 'GET', path: '/schedulers', handle: ({ query }) => names(schedulers, query.get('status')) },
+    {
+      method: 'POST',
+      path: '/schedulers',
+      async handle({ body }) {
+        const request = parseJsonObjectBody(body)
+        if (typeof request.name !== 'string') throw new HttpError(400, 'missing scheduler name')
+        await withStatus(schedulers.add(request.name, request))
+        return 'The scheduler is created.'
+      },
+    },
+    {
+      method: 'DELETE',
+      path: '/schedulers/{name}',
+      async handle(call) {
+        const name = call.parameter('name')
+        // `evict-leader-scheduler-4` refers to one store of a scheduler that may cover several.
+        const [, manyStores, storeId] = /^((?:evict|grant)-leader-scheduler)-(\d+)$/.exec(name) ?? []
+        if (manyStores !== undefined) {
+          await withStatus(schedulers.removeStore(manyStores, Number(storeId)))
+          return null
+        }
+        await withStatus(schedulers.remove(name))
+        return 'The scheduler is removed.'
+      },
+    },
+    {
+      method: 'POST',
+      path: '/schedulers/{name}',
+      async handle(call) {
+        const { delay } = parseJsonObjectBody(call.body)
+        if (typeof delay !== 'number' || !Number.isSafeInteger(delay)) throw new HttpError(400, 'missing pause time')
+        // On this route, PD returns 500 for an unknown scheduler.
+        await withStatus(async () => schedulers.pause(call.parameter('name'), delay * 1000), 500)
+        return 'Pause or resume the scheduler successfully.'
+      },
+    },
+    {
+      method: 'GET',
+      path: '/schedulers/diagnostic/{name}',
+      handle: (call) => withStatus(async () => diagnosis(schedulers, call.parameter('name'))),
+    },
+    {
+      method: 'GET',
+      path: '/scheduler-config/{name}/list',
+      handle: (call) => settingsOf(schedulers, call),
+    },
+    {
+      method: 'POST',
+      path: '/scheduler-config/{name}/config',
+      handle: (call) => configure(schedulers, call, parseJsonObjectBody(call.body)),
+    },
+    {
+      method: 'DELETE',
+      path: '/scheduler-config/{name}/delete/{store}',
+      async handle(call) {
+        const id = Number(call.parameter('store'))
+        if (!Number.isSafeInteger(id)) throw new HttpError(400, `"${call.parameter('store')}" is not a valid id`)
+        const left = await withStatus(schedulers.removeStore(call.parameter('name'), id))
+        return left === 'last' ? 'The last store has been deleted' : null
+      },
+    },
+    {
+      method: 'GET',
+      path: '/scheduler-config/{name}/roles',
+      handle: async (call) => ((await settingsOf(schedulers, call)) as { roles?: Json }).roles ?? null,
+    },
+    {
+      method: 'POST',
+      path: '/scheduler-config/{name}/roles',
+      handle: (call) => configure(schedulers, call, { roles: parseJsonBody(call.body) }),
+    },
+  ]
+}
+
+/** Go writes an empty list as `null` here. */
+function names(schedulers: SchedulerSet, status: string | null): Json {
+  if (status === 'disabled') return orNull(schedulers.removedDefaults())
+  const all = schedulers.list()
+  if (status === 'paused') return orNull(all.filter(({ activity }) => activity === 'paused').map(({ name }) => name))
+  return all.map(({ name }) => name)
+}
+
+function orNull(list: readonly string[]): Json {
+  return list.length === 0 ? null : list
+}
+
+function settingsOf(schedulers: SchedulerSet, call: RouteRequest): Promise<Json> {
+  return withStatus(async () => schedulers.status(call.parameter('name')).settings as Json)
+}
+
+async function configure(schedulers: SchedulerSet, call: RouteRequest, change: Readonly<Record<string, unknown>>) {
+  const hasChanged = await withStatus(schedulers.configure(call.parameter('name'), change))
+  return hasChanged ? 'success' : 'no changed'
+}
+
+/**
+ * Like `GET /schedulers/diagnostic/NAME` in later PD versions, but for every scheduler. A removed default scheduler is
+ * `disabled`.
+ */
+function diagnosis(schedulers: SchedulerSet, name: string): Json {
+  if (schedulers.removedDefaults().includes(name)) return { name, status: 'disabled', summary: '', timestamp: 0 }
+  const { activity, summary, pendingMoves, updatedAtMs }: SchedulerStatus = schedulers.status(name)
+  return { name, status: activity, summary, timestamp: Math.floor(updatedAtMs / 1000), waiting_moves: pendingMoves }
+}
+
+/** PD's error codes, which start its messages. Tools match on them. */
+const errorNames: ReadonlyMap<unknown, string> = new Map<unknown, string>([
+  [SchedulerNotFoundError, 'ErrSchedulerNotFound'],
+  [SchedulerExistsError, 'ErrSchedulerExisted'],
+  [SchedulerStoreNotFoundError, 'ErrScheduleConfigNotExist'],
+])
+
+/** Converts user errors to HTTP errors with PD's status codes and messages. */
+async function withStatus<T>(change: Promise<T> | (() => Promise<T>), notFound = 404): Promise<T> {
+  try {
+    return await (typeof change === 'function' ? change() : change)
+  } catch (error) {
+    if (error instanceof InvalidSchedulerError) throw new HttpError(400, error.reason)
+    if (error instanceof UnknownSchedulerTypeError) throw new HttpError(400, error.message)
+    if (!(error instanceof StrataError)) throw error
+    const name = errorNames.get(error.constructor)
+    const text = name === undefined ? error.message : `[PD:scheduler:${name}]${error.message}`
+    const isMissing = error instanceof SchedulerNotFoundError || error instanceof SchedulerStoreNotFoundError
+    throw new HttpError(isMissing ? notFound : 500, text)
+  }
+}

@@ -1,0 +1,233 @@
+import {
+  type Clock,
+  checkArgument,
+  equalBytes,
+  type Instant,
+  is,
+  type LockWaitResult,
+  type LockWaits,
+  type Telemetry,
+  type Timer,
+  type WaitForEdge,
+} from '@stratakv/core'
+import { hashKey } from '@stratakv/mvcc'
+import { type DeadlockDetection, deadlockDetectionCheck } from './deadlock-detector.ts'
+import { fingerprint64 } from './fingerprint.ts'
+
+export interface WaiterManagerDeps {
+  readonly clock: Clock
+  readonly detector: DeadlockDetection
+  readonly telemetry: Telemetry
+}
+
+export interface WaiterManagerOptions {
+  /** `pessimistic-txn.wait-for-lock-timeout`: maximum duration of a wait. Default: 1,000 ms. */
+  readonly waitTimeoutMs?: number
+  /**
+   * `pessimistic-txn.wake-up-delay-duration`: when a lock is released, the oldest waiter is woken immediately and the
+   * others after this delay, so that the oldest acquires the lock first. Default: 20 ms.
+   */
+  readonly wakeUpDelayMs?: number
+}
+
+/** A lock wait in progress. */
+export interface RunningWait {
+  readonly edge: WaitForEdge
+  readonly startedAt: Instant
+}
+
+export interface WaiterManager extends LockWaits {
+  /** All waits in progress, for diagnostics. */
+  readonly running: readonly RunningWait[]
+  /** Updates the options. Waits in progress keep their deadline. */
+  update(options: WaiterManagerOptions): void
+  /** Ends all current and future waits with `timeout`. */
+  close(): void
+}
+
+/** Waits beyond this number end immediately with `timeout`. */
+const maxWaitCount = 100_000
+
+const timeout: LockWaitResult = { type: 'timeout' }
+
+/** One waiter. `end` is the result it gets at its deadline. */
+interface Waiter extends RunningWait {
+  readonly hash: number
+  end: LockWaitResult
+  deadline: Instant
+  timer: Timer | undefined
+  /** True if the edge is registered with the detector. */
+  isRegistered: boolean
+  readonly resolve: (end: LockWaitResult) => void
+}
+
+const waiterManagerDepsCheck = is.object<WaiterManagerDeps>({
+  clock: is.clock,
+  detector: deadlockDetectionCheck,
+  telemetry: is.telemetry,
+})
+const waiterManagerOptionsCheck = is.options<WaiterManagerOptions>({
+  waitTimeoutMs: is.nonNegative,
+  wakeUpDelayMs: is.nonNegative,
+})
+
+/**
+ * Creates the waiter manager of one store. A woken transaction does not hold the lock yet: its client retries, and the
+ * first to arrive gets it. `detector` must not be shared, because it supports only one listener.
+ */
+export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterManagerOptions = {}): WaiterManager {
+  checkArgument('deps', deps, waiterManagerDepsCheck)
+  checkArgument('options', options, waiterManagerOptionsCheck)
+  const { clock, detector, telemetry } = deps
+  let { waitTimeoutMs = 1_000, wakeUpDelayMs = 20 } = options
+  let isClosed = false
+  /** Waiters by key hash, in arrival order. */
+  const waiters = new Map<number, Set<Waiter>>()
+  let waitCount = 0
+  const tasks = telemetry.counter({
+    name: 'tikv_lock_manager_task_counter',
+    help: 'Tasks of the waiter manager and the deadlock detector.',
+    labels: ['type'],
+  })
+  const lifetime = telemetry.histogram({
+    name: 'tikv_lock_manager_waiter_lifetime_duration',
+    help: 'How long transactions have waited for a lock, in seconds.',
+  })
+  const status = telemetry.gauge({
+    name: 'tikv_lock_manager_wait_table_status',
+    help: 'Number of waiting transactions and of keys being waited for.',
+    labels: ['type'],
+  })
+
+  function report(): void {
+    status.set(waitCount, 'txns')
+    status.set(waiters.size, 'locks')
+  }
+  report()
+
+  function waitersFor(key: Uint8Array): readonly Waiter[] {
+    return [...(waiters.get(hashKey(key)) ?? [])].filter(({ edge }) => equalBytes(edge.key, key))
+  }
+
+  function add(waiter: Waiter): void {
+    const bucket = waiters.get(waiter.hash)
+    if (bucket === undefined) waiters.set(waiter.hash, new Set([waiter]))
+    else bucket.add(waiter)
+    waitCount++
+    report()
+  }
+
+  /** Ends the wait with `end`, unless it has already ended. */
+  function finish(waiter: Waiter, end: LockWaitResult): void {
+    const bucket = waiters.get(waiter.hash)
+    if (!bucket?.delete(waiter)) return
+    if (bucket.size === 0) waiters.delete(waiter.hash)
+    waitCount--
+    report()
+    waiter.timer?.cancel()
+    cleanUp(waiter)
+    waiter.resolve(end)
+  }
+
+  /**
+   * Removes the waiter's edge. TiKV also removes all edges of a transaction that releases locks, but here none is left
+   * over, and a transaction that releases one lock while waiting for another must stay in the graph.
+   */
+  function cleanUp(waiter: Waiter): void {
+    if (waiter.isRegistered) detector.cleanUpWaitFor(waiter.edge)
+    waiter.isRegistered = false
+  }
+
+  function endAt(waiter: Waiter, deadline: Instant): void {
+    if (deadline >= waiter.deadline) return
+    waiter.deadline = deadline
+    waiter.timer?.cancel()
+    waiter.timer = clock.after(deadline - clock.now(), () => finish(waiter, waiter.end))
+  }
+
+  detector.listen(({ heldKeyHash, chain }) => {
+    const closing = chain.at(-1)!
+    for (const waiter of waitersFor(closing.key)) {
+      const { startTs, waitsForTs } = waiter.edge
+      // The response may be stale: the lock may have been released, or this may be a different wait.
+      if (startTs !== closing.startTs || waitsForTs !== closing.waitsForTs || waiter.end.type !== 'timeout') continue
+      // The edge closed a cycle, so the detector did not store it.
+      waiter.isRegistered = false
+      finish(waiter, { type: 'deadlock', heldKeyHash, chain })
+    }
+  })
+
+  return {
+    supports: { waits: true },
+
+    async wait({ key, startTs, lockTs, deadline, isFirstLock, tag, signal }) {
+      const startedAt = clock.now()
+      tasks.add(1, 'wait_for')
+      // A client that retries has abandoned its first request.
+      for (const waiter of waitersFor(key)) if (waiter.edge.startTs === startTs) finish(waiter, timeout)
+      if (isClosed || deadline <= startedAt || signal?.aborted || waitCount >= maxWaitCount) return timeout
+      const copy = key.slice()
+      const edge = { startTs, waitsForTs: lockTs, key: copy, keyHash: fingerprint64(copy), tag: tag.slice() }
+      let onAbort = () => {}
+      const ended = new Promise<LockWaitResult>((resolve) => {
+        const [hash, isRegistered] = [hashKey(copy), !isFirstLock]
+        const never = Number.POSITIVE_INFINITY
+        const waiter: Waiter = {
+          edge,
+          startedAt,
+          hash,
+          end: timeout,
+          deadline: never,
+          timer: undefined,
+          isRegistered,
+          resolve,
+        }
+        onAbort = () => finish(waiter, timeout)
+        add(waiter)
+        endAt(waiter, Math.min(deadline, startedAt + waitTimeoutMs))
+      })
+      signal?.addEventListener('abort', onAbort)
+      // A deadlock may be found within this call. The wait has to be in the table by then.
+      if (!isFirstLock) detector.detect(edge)
+      const end = await ended
+      signal?.removeEventListener('abort', onAbort)
+      lifetime.observe((clock.now() - startedAt) / 1_000)
+      return end
+    },
+
+    release({ startTs: lockTs, commitTs, keys }) {
+      // The common case.
+      if (waitCount === 0) return
+      tasks.add(1, 'wake_up')
+      const wakeAt = clock.now() + wakeUpDelayMs
+      for (const key of keys) {
+        let oldest: Waiter | undefined
+        const released = waitersFor(key)
+        for (const waiter of released) {
+          waiter.end = { type: 'released', lockTs, commitTs }
+          // The waiter no longer waits for this transaction. It may retry and wait for others.
+          cleanUp(waiter)
+          if (oldest === undefined || waiter.edge.startTs < oldest.edge.startTs) oldest = waiter
+        }
+        for (const waiter of released) {
+          if (waiter === oldest) finish(waiter, waiter.end)
+          else endAt(waiter, wakeAt)
+        }
+      }
+    },
+
+    get running() {
+      return [...waiters.values()].flatMap((each) => [...each])
+    },
+
+    update(changed) {
+      waitTimeoutMs = changed.waitTimeoutMs ?? waitTimeoutMs
+      wakeUpDelayMs = changed.wakeUpDelayMs ?? wakeUpDelayMs
+    },
+
+    close() {
+      isClosed = true
+      for (const each of [...waiters.values()]) for (const waiter of [...each]) finish(waiter, timeout)
+    },
+  }
+}

@@ -1,0 +1,137 @@
+import type { LockWait, LockWaitResult } from '@stratakv/core'
+import { createWaiterManager, type WaiterManagerOptions } from '@stratakv/pessimistic-lock'
+import { simulatedClock } from '@stratakv/testkit'
+import { describe, expect, it } from 'vitest'
+import { openLeader } from './support/detectors.ts'
+import { text } from './support/locked-regions.ts'
+import { recordedTelemetry } from './support/recorded-telemetry.ts'
+
+function open(options?: WaiterManagerOptions) {
+  const clock = simulatedClock()
+  const detector = openLeader(clock)
+  const { telemetry, values } = recordedTelemetry()
+  const waits = createWaiterManager({ clock, detector, telemetry }, options)
+  const ends: string[] = []
+  const describeEnd = (end: LockWaitResult) =>
+    end.type === 'released' ? `released by ${end.lockTs} at ${end.commitTs}` : end.type
+  return {
+    clock,
+    detector,
+    waits,
+    values,
+    /** `<transaction> at <time>: <end>`, in the order of the ends. */
+    ends,
+    wait(startTs: bigint, key: string, lockTs: bigint, wait: Partial<LockWait> = {}) {
+      const [deadline, isFirstLock, tag] = [Number.POSITIVE_INFINITY, false, new Uint8Array(0)]
+      waits.wait({ key: text(key), startTs, lockTs, deadline, isFirstLock, tag, ...wait }).then((end) => {
+        ends.push(`${startTs} at ${clock.now()}: ${describeEnd(end)}`)
+      })
+    },
+    release: (startTs: bigint, commitTs: bigint, ...keys: string[]) =>
+      waits.release({ startTs, commitTs, keys: keys.map(text) }),
+  }
+}
+
+describe('lock waits', () => {
+  it('wake the oldest transaction immediately and the others after a delay', async () => {
+    const { clock, wait, release, ends } = open()
+    for (const startTs of [22n, 20n, 21n]) wait(startTs, 'a', 10n)
+    await clock.advance(100)
+    release(10n, 15n, 'a')
+    await clock.advance(1_000)
+    expect(ends).toEqual([
+      '20 at 100: released by 10 at 15',
+      '22 at 120: released by 10 at 15',
+      '21 at 120: released by 10 at 15',
+    ])
+    clock.assertIdle()
+  })
+
+  it('never last longer because of a release', async () => {
+    const { clock, wait, release, ends } = open({ wakeUpDelayMs: 50 })
+    wait(20n, 'a', 10n)
+    wait(21n, 'a', 10n, { deadline: 30 })
+    wait(22n, 'a', 10n)
+    wait(23n, 'a', 10n)
+    await clock.advance(10)
+    release(10n, 15n, 'a')
+    await clock.advance(30)
+    release(20n, 0n, 'a')
+    await clock.advance(1_000)
+    expect(ends).toEqual([
+      '20 at 10: released by 10 at 15',
+      '21 at 30: released by 10 at 15',
+      '22 at 40: released by 20 at 0',
+      '23 at 60: released by 20 at 0',
+    ])
+  })
+
+  it('end at their own limit or at the configured one, whichever comes first', async () => {
+    const { clock, wait, waits, ends } = open({ waitTimeoutMs: 500 })
+    wait(20n, 'a', 10n)
+    wait(21n, 'b', 10n, { deadline: 100 })
+    waits.update({ waitTimeoutMs: 200 })
+    wait(22n, 'c', 10n)
+    await clock.advance(1_000)
+    expect(ends).toEqual(['21 at 100: timeout', '22 at 200: timeout', '20 at 500: timeout'])
+  })
+
+  it('use a changed delay for the next release', async () => {
+    const { clock, wait, waits, release, ends } = open()
+    for (const startTs of [20n, 21n]) wait(startTs, 'a', 10n)
+    waits.update({ wakeUpDelayMs: 300 })
+    release(10n, 15n, 'a')
+    await clock.advance(1_000)
+    expect(ends[1]).toBe('21 at 300: released by 10 at 15')
+  })
+
+  it('end when the same transaction waits for the same key again', async () => {
+    const { clock, wait, release, ends } = open()
+    wait(20n, 'a', 10n)
+    await clock.advance(5)
+    wait(20n, 'a', 11n)
+    await clock.advance(5)
+    release(11n, 15n, 'a')
+    await clock.advance(5)
+    expect(ends).toEqual(['20 at 5: timeout', '20 at 10: released by 11 at 15'])
+  })
+
+  it("are listed and counted while in progress, with the client's tag", async () => {
+    const { clock, wait, waits, values } = open()
+    wait(20n, 'a', 10n, { tag: text('mark') })
+    wait(21n, 'a', 10n)
+    expect(waits.running).toMatchObject([
+      { edge: { startTs: 20n, waitsForTs: 10n, key: text('a'), tag: text('mark') }, startedAt: clock.now() },
+      { edge: { startTs: 21n } },
+    ])
+    expect(values['tikv_lock_manager_wait_table_status txns']).toBe(2)
+    expect(values['tikv_lock_manager_wait_table_status locks']).toBe(1)
+    await clock.advance(1_000)
+    expect(waits.running).toEqual([])
+    expect(values['tikv_lock_manager_wait_table_status txns']).toBe(0)
+  })
+
+  it('are registered with the detector, unless the transaction holds no other lock', async () => {
+    const { clock, detector, wait, release } = open()
+    wait(19n, 'a', 10n, { isFirstLock: true })
+    wait(20n, 'a', 10n)
+    wait(21n, 'a', 10n)
+    wait(22n, 'b', 10n, { deadline: 50 })
+    expect(detector.edges.map(({ startTs }) => startTs)).toEqual([20n, 21n, 22n])
+    // 20 and 21 are woken later, but they do not wait for 10 any more.
+    release(10n, 15n, 'a')
+    expect(detector.edges.map(({ startTs }) => startTs)).toEqual([22n])
+    await clock.advance(50)
+    expect(detector.edges).toEqual([])
+  })
+
+  it('end when the node stops', async () => {
+    const { clock, wait, waits, ends } = open()
+    wait(20n, 'a', 10n)
+    waits.close()
+    wait(21n, 'a', 10n)
+    await clock.advance(0)
+    expect(ends.sort()).toEqual(['20 at 0: timeout', '21 at 0: timeout'])
+    clock.assertIdle()
+  })
+})

@@ -1,0 +1,38 @@
+import { StrataError } from '@stratakv/core'
+
+/**
+ * Key that marks a batch as part of an atomic group. If rewriting a region needs several batches, they form a group,
+ * and recovery applies all of them or none. The marker's region field holds the group id. (raft-engine 0.4,
+ * `src/purge.rs`. Older engines, such as TiKV 6.1's, treat the markers as ordinary region values.)
+ */
+const groupMarkerKey = Uint8Array.of(0x5f, 0x5f, 0x01)
+
+/** The position of a batch in its group. Stored as the index in `groupParts`. */
+export type GroupPart = 'begin' | 'middle' | 'end'
+const groupParts: readonly GroupPart[] = ['begin', 'middle', 'end']
+
+export function groupMarker(part: GroupPart): { readonly key: Uint8Array; readonly value: Uint8Array } {
+  return { key: groupMarkerKey, value: Uint8Array.of(groupParts.indexOf(part)) }
+}
+
+export function isGroupMarker(key: Uint8Array): boolean {
+  return key.length === 3 && key[0] === 0x5f && key[1] === 0x5f && key[2] === 0x01
+}
+
+/** Returns `undefined` if the value is invalid. */
+export function decodeGroupPart(value: Uint8Array): GroupPart | undefined {
+  return value.length === 1 ? groupParts[value[0]!] : undefined
+}
+
+/** A caller tried to store a value under the key reserved for atomic group markers. */
+export class RaftEngineReservedKeyError extends StrataError {
+  readonly code = 'RAFT_ENGINE_RESERVED_KEY'
+  constructor() {
+    super('key 5F 5F 01 is reserved for atomic group markers')
+  }
+}
+
+/** @throws RaftEngineReservedKeyError */
+export function checkNotReserved(key: Uint8Array): void {
+  if (isGroupMarker(key)) throw new RaftEngineReservedKeyError()
+}

@@ -1,0 +1,306 @@
+import {
+  assert,
+  compareBytes,
+  type LogIndex,
+  type RaftLogValue,
+  type RaftLogValueRange,
+  type RegionId,
+} from '@stratakv/core'
+import { type BlockLocation, EntryRows } from './entry-rows.ts'
+import type { LiveCounts } from './live-counts.ts'
+
+/** A value of a region and the file that holds it. Immutable: a new value gets a new object. */
+export interface StoredValue {
+  readonly key: Uint8Array
+  readonly value: Uint8Array
+  readonly slot: number
+}
+
+/**
+ * Consecutive entries from one batch item. Within the block, the first starts at `begin`, and `ends` holds the end
+ * offset of each.
+ */
+export interface EntryRun {
+  readonly firstIndex: LogIndex
+  readonly count: number
+  readonly begin: number
+  readonly ends: ArrayLike<number>
+}
+
+/** The bytes of a key as a string, which hashes fast and sorts as the bytes do. Most keys have one byte. */
+function keyToString(key: Uint8Array): string {
+  return key.length === 1 ? String.fromCharCode(key[0]!) : String.fromCharCode(...key)
+}
+
+/** Approximate heap overhead of a value, for the memory usage metric. */
+const valueOverheadBytes = 200
+/** Approximate heap overhead of a region, excluding its entries and values. */
+const regionOverheadBytes = 400
+
+/**
+ * The in-memory index of one region: the locations of its entries, and its values.
+ *
+ * Invariants: the first `rewriteCount` entries are in the rewrite queue, all others in the append queue. Within each
+ * queue, a later entry is never in an older file. Every entry and value is counted in the `liveCount` of its file.
+ */
+export class MemTable {
+  readonly id: RegionId
+  rows = new EntryRows()
+  /** Number of entries in the rewrite queue. They are the first rows. */
+  rewriteCount = 0
+  /**
+   * True if rewrite files may hold data of this region, live or dead. If the append queue deletes such data, a
+   * tombstone must be written to the rewrite queue before the append files are purged. Otherwise the old data would
+   * reappear after a restart.
+   */
+  mayHaveRewrites = false
+  /** Keys deleted since the last purge. Each needs a tombstone in the rewrite queue. */
+  readonly pendingDeletes = new KeySet()
+  #hasPendingCompaction = false
+  /**
+   * Slot of the file with the first batch of the region's latest atomic group. Recovery ignores the other batches
+   * without it, so the file must outlive them.
+   */
+  #pinnedSlot: number | undefined
+  #firstIndex: LogIndex = 0
+  readonly #values = new Map<string, StoredValue>()
+  readonly #counts: LiveCounts
+
+  constructor(id: RegionId, counts: LiveCounts) {
+    this.id = id
+    this.#counts = counts
+  }
+
+  get firstIndex(): LogIndex | undefined {
+    return this.rows.count === 0 ? undefined : this.#firstIndex
+  }
+
+  get lastIndex(): LogIndex | undefined {
+    return this.rows.count === 0 ? undefined : this.#firstIndex + this.rows.count - 1
+  }
+
+  /** The row of an entry that exists. */
+  rowOf(index: LogIndex): number {
+    return index - this.#firstIndex
+  }
+
+  get memoryBytes(): number {
+    let bytes = regionOverheadBytes + this.rows.memoryBytes
+    for (const { key, value } of this.#values.values()) bytes += valueOverheadBytes + key.length + value.length
+    return bytes
+  }
+
+  /** Appends entries, which must not leave a gap. (`PendingLogRanges` validates this before the write.) */
+  append(block: BlockLocation, run: EntryRun): void {
+    if (this.rows.count === 0) this.#firstIndex = run.firstIndex
+    const row = run.firstIndex - this.#firstIndex
+    assert(row >= 0 && row <= this.rows.count, 'append must start within or directly after the log')
+    this.#truncate(row)
+    this.rows.pushRun(block, run.begin, run.ends, run.count)
+    this.#counts.add(block.slot, run.count)
+  }
+
+  /** Drops the entries below `index` and returns how many there were. */
+  compactTo(index: LogIndex): number {
+    const dropCount = Math.min(this.rows.count, index - this.#firstIndex)
+    if (dropCount <= 0) return 0
+    this.#dropRows(0, dropCount)
+    this.rows.dropFirst(dropCount)
+    this.#firstIndex += dropCount
+    this.rewriteCount = Math.max(0, this.rewriteCount - dropCount)
+    return dropCount
+  }
+
+  markCompacted(): void {
+    this.#hasPendingCompaction = true
+  }
+
+  /**
+   * Returns the index for a compaction tombstone in the rewrite queue, or undefined if none is pending. For an empty
+   * log it is the maximum index, because the rewrite queue may still hold later entries that an append overwrote.
+   */
+  takeCompaction(): LogIndex | undefined {
+    if (!this.#hasPendingCompaction) return undefined
+    this.#hasPendingCompaction = false
+    return this.firstIndex ?? Number.MAX_SAFE_INTEGER
+  }
+
+  /** Drops the entries at `index` and above. */
+  truncateFrom(index: LogIndex): void {
+    this.#truncate(Math.max(0, index - this.#firstIndex))
+  }
+
+  /** Drops all entries and keeps the values. */
+  dropEntries(): void {
+    this.#truncate(0)
+  }
+
+  get(key: Uint8Array): StoredValue | undefined {
+    return this.#values.get(keyToString(key))
+  }
+
+  storedValues(): Iterable<StoredValue> {
+    return this.#values.values()
+  }
+
+  values({ start, end, reverse }: RaftLogValueRange): RaftLogValue[] {
+    const found = [...this.#values.values()]
+      .filter(
+        ({ key }) =>
+          (start === undefined || compareBytes(key, start) >= 0) && (end === undefined || compareBytes(key, end) < 0),
+      )
+      .sort((left, right) => compareBytes(left.key, right.key))
+      .map(({ key, value }): RaftLogValue => [key, value])
+    return reverse === true ? found.reverse() : found
+  }
+
+  /** Stores a value, taking ownership of its bytes. */
+  put(stored: StoredValue): void {
+    const mapKey = keyToString(stored.key)
+    const replaced = this.#values.get(mapKey)
+    if (replaced !== undefined) this.#counts.drop(replaced.slot, 1)
+    this.#values.set(mapKey, stored)
+    this.#counts.add(stored.slot, 1)
+  }
+
+  /** Stores a copy of the value. The key is copied only if the log does not have it yet. */
+  putCopy(key: Uint8Array, value: Uint8Array, slot: number): void {
+    this.put({ key: this.get(key)?.key ?? new Uint8Array(key), value: new Uint8Array(value), slot })
+  }
+
+  delete(key: Uint8Array): void {
+    const mapKey = keyToString(key)
+    const removed = this.#values.get(mapKey)
+    if (removed === undefined) return
+    this.#values.delete(mapKey)
+    this.#counts.drop(removed.slot, 1)
+  }
+
+  /** Drops everything and updates the files' live counts. The object must not be used afterwards. */
+  clear(): void {
+    this.dropEntries()
+    for (const { slot } of this.#values.values()) this.#counts.drop(slot, 1)
+    this.#values.clear()
+    this.unpin()
+  }
+
+  /**
+   * Merges a newer memtable of the same region, whose values and entries take precedence. `newer` must not be used
+   * afterwards.
+   */
+  mergeNewer(newer: MemTable): void {
+    const firstIndex = newer.firstIndex
+    if (firstIndex !== undefined) {
+      const row = firstIndex - this.#firstIndex
+      assert(this.rows.count === 0 || row >= this.rows.count, 'overwritten entries must already be truncated')
+      // There is a gap between old and new entries, so the old ones had been compacted.
+      if (row > this.rows.count) this.dropEntries()
+      if (this.rows.count === 0) this.#firstIndex = firstIndex
+      this.rows = this.rows.count === 0 ? newer.rows : this.rows.appendRows(newer.rows)
+    }
+    for (const stored of newer.#values.values()) {
+      this.delete(stored.key)
+      this.#values.set(keyToString(stored.key), stored)
+      this.pendingDeletes.delete(stored.key)
+    }
+  }
+
+  /**
+   * Points entries at their copies in the rewrite queue. An entry moves only if it is still at the location it was
+   * copied from and all earlier entries are already in the rewrite queue. All other copies are garbage.
+   * @param from the old location of each entry of the run
+   * @returns the number of entries moved
+   */
+  rewriteEntries(block: BlockLocation, run: EntryRun, from: readonly CopiedFrom[]): number {
+    let begin = run.begin
+    let movedCount = 0
+    for (let at = 0; at < run.count; at++) {
+      const end = run.ends[at]!
+      const row = run.firstIndex + at - this.#firstIndex
+      if (row >= 0) {
+        const old = from[at]!
+        const isSame =
+          row < this.rows.count &&
+          row <= this.rewriteCount &&
+          this.rows.slot(row) === old.slot &&
+          this.rows.blockOffset(row) === old.blockOffset
+        // This entry was replaced in the meantime, and so were all that follow.
+        if (!isSame) break
+        this.#counts.drop(old.slot, 1)
+        this.rows.replace(row, block, begin, end - begin)
+        this.rewriteCount = Math.max(this.rewriteCount, row + 1)
+        movedCount++
+      }
+      begin = end
+    }
+    this.#counts.add(block.slot, movedCount)
+    this.#counts.addDead('rewrite', run.count - movedCount)
+    return movedCount
+  }
+
+  /** Moves a value to its copy in the rewrite queue, unless it has changed since. */
+  rewriteValue(copied: StoredValue, slot: number): void {
+    if (this.#values.get(keyToString(copied.key)) === copied) this.put({ ...copied, slot })
+    else this.#counts.addDead('rewrite', 1)
+  }
+
+  /** Counts as garbage the copies of a region that was cleaned during the rewrite. */
+  countDeadCopies(count: number): void {
+    this.#counts.addDead('rewrite', count)
+  }
+
+  /** Prevents purging the file in which the region's latest atomic group begins. */
+  pin(slot: number): void {
+    this.unpin()
+    this.#counts.add(slot, 1)
+    this.#pinnedSlot = slot
+  }
+
+  unpin(): void {
+    if (this.#pinnedSlot !== undefined) this.#counts.drop(this.#pinnedSlot, 1)
+    this.#pinnedSlot = undefined
+  }
+
+  #truncate(row: number): void {
+    if (row >= this.rows.count) return
+    this.#dropRows(row, this.rows.count)
+    this.rows.truncate(row)
+    this.rewriteCount = Math.min(this.rewriteCount, row)
+  }
+
+  /** Subtracts rows from the live counts of their files. */
+  #dropRows(from: number, to: number): void {
+    let runStart = from
+    for (let row = from + 1; row <= to; row++) {
+      if (row < to && this.rows.slot(row) === this.rows.slot(runStart)) continue
+      this.#counts.drop(this.rows.slot(runStart), row - runStart)
+      runStart = row
+    }
+  }
+}
+
+class KeySet {
+  readonly #keys = new Map<string, Uint8Array>()
+
+  add(key: Uint8Array): void {
+    this.#keys.set(keyToString(key), key)
+  }
+
+  delete(key: Uint8Array): void {
+    if (this.#keys.size > 0) this.#keys.delete(keyToString(key))
+  }
+
+  /** Returns all keys and empties the set. */
+  take(): Uint8Array[] {
+    if (this.#keys.size === 0) return []
+    const keys = [...this.#keys.values()]
+    this.#keys.clear()
+    return keys
+  }
+}
+
+/** The old location of a rewritten entry. */
+export interface CopiedFrom {
+  readonly slot: number
+  readonly blockOffset: number
+}

@@ -1,0 +1,269 @@
+import { assert, type Clock, type File, type FileSystem, MiB } from '@stratakv/core'
+import { decodeFileHeader, encodeFileHeader, type FileHeader } from './format/file-header.ts'
+import { type LogQueue, logFileName } from './format/file-name.ts'
+import type { RaftEngineListener } from './listener.ts'
+import type { FileTable, LogFile } from './log-file.ts'
+import type { RaftEngineMetrics } from './metrics.ts'
+import type { SanitizedOptions } from './options.ts'
+import type { Poison } from './poison.ts'
+import { type RecycledFiles, removeDurably } from './recycled-files.ts'
+
+/** Maximum amount of disk space to preallocate at a time. */
+const maxAllocateBytes = MiB(2)
+
+export interface PipeLogDeps {
+  readonly fileSystem: FileSystem
+  readonly clock: Clock
+  readonly files: FileTable
+  readonly metrics: RaftEngineMetrics
+  readonly listeners: readonly RaftEngineListener[]
+  readonly poison: Poison
+  /** The pool of recycled files, or undefined if log recycling is disabled. */
+  readonly recycled: RecycledFiles | undefined
+}
+
+/**
+ * The pipe log of one queue: its files, oldest first. New batches are appended to the last (active) file. All other
+ * files are durable and end exactly at their last batch.
+ *
+ * `append`, `rotate` and `sync` must not overlap. `purgeTo` may run concurrently with them, but not with itself.
+ */
+export class PipeLog {
+  readonly queue: LogQueue
+  readonly #deps: PipeLogDeps
+  readonly #options: SanitizedOptions
+  readonly #files: LogFile[]
+  /** Purged files that are closed, but not yet removed or recycled. Oldest first. */
+  readonly #retired: LogFile[] = []
+  /** The active file has disk space allocated at least up to this offset. */
+  #allocatedBytes: number
+  #unsyncedBytes = 0
+
+  /**
+   * Takes ownership of `files`, the queue's existing files, oldest first. If there are none, {@link PipeLog.start}
+   * creates one.
+   */
+  constructor(queue: LogQueue, deps: PipeLogDeps, options: SanitizedOptions, files: readonly LogFile[]) {
+    this.queue = queue
+    this.#deps = deps
+    this.#options = options
+    this.#files = [...files]
+    this.#allocatedBytes = files.at(-1)?.endOffset ?? 0
+    for (const { seq } of files) this.#notify((listener) => listener.onFileOpened?.(queue, seq))
+  }
+
+  /** Creates the first file if there is none. */
+  async start(): Promise<void> {
+    if (this.#files.length === 0) await this.#open(1)
+    this.#deps.metrics.fileCount(this.queue, this.#files.length)
+  }
+
+  get active(): LogFile {
+    return this.#files.at(-1)!
+  }
+
+  get fileCount(): number {
+    return this.#files.length
+  }
+
+  get firstSeq(): number {
+    return this.#files[0]!.seq
+  }
+
+  /** Queue size for purge decisions. Every file counts with its full target size, as in the Rust engine. */
+  get sizeBytes(): number {
+    return this.#files.length * this.#options.targetFileSize
+  }
+
+  get usedBytes(): number {
+    return this.#files.reduce((sum, { endOffset }) => sum + endOffset, 0)
+  }
+
+  /** True when everything that was written is durable. */
+  get isSynced(): boolean {
+    return this.#unsyncedBytes === 0
+  }
+
+  get isFull(): boolean {
+    return this.active.endOffset >= this.#options.targetFileSize
+  }
+
+  /**
+   * Appends whole batches. On error, either the file is rolled back or the engine is poisoned.
+   * @param bytes batches signed for the active file; must not be modified until the promise settles
+   */
+  async append(bytes: Uint8Array, sync: boolean): Promise<void> {
+    const file = this.active
+    const offset = file.endOffset
+    const wantsSync =
+      sync || (this.#options.bytesPerSync > 0 && this.#unsyncedBytes + bytes.length >= this.#options.bytesPerSync)
+    const started = this.#deps.clock.now()
+    // Combine write and sync only if nothing else is unsynced. Then a failure affects only these bytes, which can be
+    // rolled back.
+    const isOneCall = wantsSync && this.#unsyncedBytes === 0
+    try {
+      await this.#allocate(file, offset + bytes.length)
+      await file.handle.writeAt([bytes], offset, ...(isOneCall ? (['data'] as const) : []))
+    } catch (error) {
+      await this.#rollback(file, offset, error)
+      throw error
+    }
+    file.endOffset = offset + bytes.length
+    this.#allocatedBytes = Math.max(this.#allocatedBytes, file.endOffset)
+    if (!isOneCall) this.#unsyncedBytes += bytes.length
+    if (isOneCall) this.#deps.metrics.synced(this.#deps.clock.now() - started)
+    this.#notify((listener) => listener.onAppended?.(this.queue, file.seq, bytes.length))
+    if (wantsSync && !isOneCall) await this.sync()
+  }
+
+  /** Makes everything that was written durable. If the sync fails, the engine is poisoned; see RaftLogPoisonedError. */
+  async sync(): Promise<void> {
+    if (this.#unsyncedBytes === 0) return
+    const started = this.#deps.clock.now()
+    try {
+      await this.active.handle.sync('data')
+    } catch (error) {
+      throw this.#deps.poison.set(error)
+    }
+    this.#unsyncedBytes = 0
+    this.#deps.metrics.synced(this.#deps.clock.now() - started)
+  }
+
+  /** Closes the active file and starts the next one. If the new file cannot be created, the old one stays active. */
+  async rotate(): Promise<void> {
+    const started = this.#deps.clock.now()
+    const old = this.active
+    try {
+      await old.handle.truncate(old.endOffset)
+      this.#allocatedBytes = old.endOffset
+      await old.handle.sync('all')
+      this.#unsyncedBytes = 0
+    } catch (error) {
+      throw this.#deps.poison.set(error)
+    }
+    await this.#open(old.seq + 1)
+    this.#deps.metrics.rotated(this.#deps.clock.now() - started)
+    this.#deps.metrics.fileCount(this.queue, this.#files.length)
+  }
+
+  /** Sequence of the first file with live data, or of the active file. */
+  firstLiveSeq(): number {
+    return (this.#files.find(({ liveCount }) => liveCount > 0) ?? this.active).seq
+  }
+
+  /**
+   * Removes the files below `seq`, which must have no live data. Each removal is durable before the next starts, so a
+   * crash leaves no gap. A failed removal is retried by the next purge before any other file is removed.
+   */
+  async purgeTo(seq: number): Promise<void> {
+    assert(seq <= this.active.seq, 'the active file must not be purged')
+    while (this.#files[0]!.seq < seq) {
+      const file = this.#files.shift()!
+      assert(file.liveCount === 0, 'a purged file must have no live data')
+      await file.waitForReaders()
+      this.#deps.files.remove(file)
+      this.#retired.push(file)
+      await file.handle.close()
+    }
+    while (this.#retired.length > 0) {
+      const file = this.#retired[0]!
+      const { recycled, fileSystem } = this.#deps
+      if (recycled !== undefined && this.queue === 'append') await recycled.retire(file, this.#files.length)
+      else await removeDurably(fileSystem, file)
+      this.#retired.shift()
+      for (const listener of this.#deps.listeners) listener.onPurged?.(this.queue, file.seq)
+    }
+    this.#deps.metrics.fileCount(this.queue, this.#files.length)
+  }
+
+  /** Truncates the active file to its last batch, syncs it and closes all files. */
+  async close(): Promise<void> {
+    try {
+      if (!this.#deps.poison.isSet && this.#files.length > 0) {
+        await this.active.handle.truncate(this.active.endOffset)
+        await this.active.handle.sync('all')
+      }
+    } finally {
+      for (const { handle } of this.#files) await handle.close()
+    }
+  }
+
+  async #allocate(file: LogFile, neededBytes: number): Promise<void> {
+    if (neededBytes <= this.#allocatedBytes || !this.#deps.fileSystem.supports.allocate) return
+    const ahead = Math.min(maxAllocateBytes, this.#options.targetFileSize - this.#allocatedBytes)
+    const end = Math.max(neededBytes, this.#allocatedBytes + ahead)
+    const started = this.#deps.clock.now()
+    // Preallocation only makes syncs faster. The write may still fit, and reports its own error if it does not.
+    await file.handle.allocate(this.#allocatedBytes, end - this.#allocatedBytes).catch(() => {})
+    this.#allocatedBytes = end
+    this.#deps.metrics.allocated(this.#deps.clock.now() - started)
+  }
+
+  /** Removes the bytes that a failed write may have left in the file. */
+  async #rollback(file: LogFile, offset: number, cause: unknown): Promise<void> {
+    try {
+      await file.handle.truncate(offset)
+      this.#allocatedBytes = offset
+      await file.handle.sync('all')
+      this.#unsyncedBytes = 0
+    } catch (error) {
+      throw this.#deps.poison.set(new AggregateError([cause, error], 'write failed and could not be rolled back'))
+    }
+  }
+
+  /** Makes the file `seq` the active one, after it and its name are durable. */
+  async #open(seq: number): Promise<void> {
+    const recycled = this.queue === 'append' ? this.#deps.recycled : undefined
+    if (recycled === undefined) await this.#openNew(seq, undefined)
+    else await recycled.whileRenaming(() => this.#openNew(seq, recycled))
+  }
+
+  async #openNew(seq: number, recycled: RecycledFiles | undefined): Promise<void> {
+    const { fileSystem, files } = this.#deps
+    const headerBytes = encodeFileHeader(this.#options.formatVersion)
+    const reused = await recycled?.take(seq, headerBytes)
+    const directory = reused?.directory ?? (await this.#pickDirectory())
+    const path = `${directory}/${logFileName(this.queue, seq)}`
+    let handle: File | undefined
+    try {
+      handle = await fileSystem.open(path, reused === undefined ? 'create-new' : 'write')
+      if (reused === undefined) await handle.writeAt([headerBytes], 0, 'all')
+      await fileSystem.syncDirectory(directory)
+    } catch (error) {
+      await this.#discard(handle, path, directory, error)
+      throw error
+    }
+    const header = decodeFileHeader(headerBytes) as FileHeader
+    const file = files.add({ queue: this.queue, seq, directory, path, handle, header, endOffset: headerBytes.length })
+    this.#files.push(file)
+    this.#allocatedBytes = Math.max(headerBytes.length, reused?.sizeBytes ?? 0)
+    this.#notify((listener) => listener.onFileOpened?.(this.queue, seq))
+  }
+
+  /** Removes a partially created file. Otherwise recovery would no longer treat its predecessor as the last file. */
+  async #discard(handle: File | undefined, path: string, directory: string, cause: unknown): Promise<void> {
+    const { fileSystem } = this.#deps
+    try {
+      await handle?.close()
+      await removeDurably(fileSystem, { path, directory })
+    } catch (error) {
+      throw this.#deps.poison.set(
+        new AggregateError([cause, error], 'failed to create a log file and to remove the partial file'),
+      )
+    }
+  }
+
+  /** The first directory with free space for a whole file, or the main directory if neither has enough. */
+  async #pickDirectory(): Promise<string> {
+    const { directory, spillDirectory, targetFileSize } = this.#options
+    if (spillDirectory === undefined) return directory
+    for (const candidate of [directory, spillDirectory]) {
+      if ((await this.#deps.fileSystem.diskSpace(candidate)).availableBytes >= targetFileSize) return candidate
+    }
+    return directory
+  }
+
+  #notify(callback: (listener: RaftEngineListener) => void): void {
+    for (const listener of this.#deps.listeners) callback(listener)
+  }
+}

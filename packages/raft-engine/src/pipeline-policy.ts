@@ -1,0 +1,31 @@
+/** Weight of a new measurement in the moving averages. */
+const weight = 1 / 16
+
+/**
+ * Decides whether to pipeline write groups, that is, to assemble one while another is being written to disk.
+ *
+ * Callers that await their writes tend to arrive together, in one group, so the disk is idle while that group is
+ * assembled. Two half-sized groups keep both CPU and disk busy, but need twice as many syncs. Let C be the time to
+ * assemble all queued writes, and D the time of one write and sync. One group needs C + D per round, two groups need
+ * max(C, 2 D). Two are faster exactly when D < C.
+ */
+export class PipelinePolicy {
+  #assemblyMsPerByte = 0
+  #diskMs = Number.POSITIVE_INFINITY
+
+  /** @param payloadBytes payload of the group that took `elapsedMs` to assemble */
+  recordAssembly(elapsedMs: number, payloadBytes: number): void {
+    if (payloadBytes > 0) this.#assemblyMsPerByte += (elapsedMs / payloadBytes - this.#assemblyMsPerByte) * weight
+  }
+
+  /** @param elapsedMs duration of a file write and its sync */
+  recordWrite(elapsedMs: number): void {
+    if (this.#diskMs === Number.POSITIVE_INFINITY) this.#diskMs = elapsedMs
+    else this.#diskMs += (elapsedMs - this.#diskMs) * weight
+  }
+
+  /** True when two groups are faster than one for this much payload. */
+  shouldPipeline(payloadBytes: number): boolean {
+    return this.#assemblyMsPerByte * payloadBytes > this.#diskMs
+  }
+}

@@ -1,0 +1,78 @@
+import { type FileSystem, is } from '@stratakv/core'
+import { type LogQueue, logQueueCheck, parseFileName } from '../format/file-name.ts'
+import { RaftLogNotFoundError } from './tool-errors.ts'
+
+/** A log file found in a directory listing. */
+export interface LogFile {
+  readonly path: string
+  readonly queue: LogQueue
+  readonly seq: number
+  readonly sizeBytes: number
+}
+
+export interface LogDirectory {
+  /** The files that recovery reads: in each queue, those after the last gap. Rewrite files come first; each queue is in order. */
+  readonly files: readonly LogFile[]
+  /**
+   * Files before a sequence gap or a duplicated sequence. The cause is a lost file, or a crash during recycling. The
+   * Rust engine ignores these files. Ours rejects the log, except in `tolerate-any-corruption` mode.
+   */
+  readonly skipped: readonly LogFile[]
+  /** Total size of `files`. */
+  readonly totalBytes: number
+}
+
+/** @throws RaftLogNotFoundError, FileNotFoundError */
+export async function listLog(fs: FileSystem, paths: readonly string[]): Promise<LogDirectory> {
+  const found = (await Promise.all(paths.map((path) => logFilesAt(fs, path)))).flat()
+  if (found.length === 0) throw new RaftLogNotFoundError(paths)
+  const queues = (['rewrite', 'append'] as const).map((queue) =>
+    splitAtLastGap(found.filter((file) => file.queue === queue).toSorted((left, right) => left.seq - right.seq)),
+  )
+  const files = queues.flatMap(({ run }) => run)
+  return {
+    files,
+    skipped: queues.flatMap(({ before }) => before),
+    totalBytes: files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+  }
+}
+
+async function logFilesAt(fs: FileSystem, path: string): Promise<LogFile[]> {
+  const status = await fs.stat(path)
+  const names = status?.kind === 'file' ? [baseName(path)] : (await fs.list(path)).map(({ name }) => name)
+  const files: LogFile[] = []
+  for (const name of names) {
+    const parsed = parseFileName(name)
+    if (parsed === undefined || parsed.kind === 'reserved') continue
+    const filePath = status?.kind === 'file' ? path : `${path}/${name}`
+    const fileStatus = await fs.stat(filePath)
+    if (fileStatus?.kind !== 'file') continue
+    files.push({ path: filePath, queue: parsed.kind, seq: parsed.seq, sizeBytes: fileStatus.sizeBytes })
+  }
+  return files
+}
+
+/** The name of a file without its directory. */
+function baseName(path: string): string {
+  return path.slice(path.lastIndexOf('/') + 1)
+}
+
+/** The directory that holds a file. */
+export function directoryOf(path: string): string {
+  const end = path.lastIndexOf('/')
+  return end < 0 ? '.' : path.slice(0, Math.max(end, 1))
+}
+
+/** Splits files sorted by sequence at the last gap. For a duplicated sequence, the file from the later path wins. */
+function splitAtLastGap(files: readonly LogFile[]): { run: readonly LogFile[]; before: readonly LogFile[] } {
+  let start = Math.max(files.length - 1, 0)
+  while (start > 0 && files[start - 1]!.seq + 1 === files[start]!.seq) start--
+  return { run: files.slice(start), before: files.slice(0, start) }
+}
+
+export const logFileCheck = is.having<LogFile>({
+  path: is.string,
+  queue: logQueueCheck,
+  seq: is.anyNumber,
+  sizeBytes: is.anyNumber,
+})

@@ -1,0 +1,121 @@
+import { assert, checkArgument, is, type LogIndex } from '@stratakv/core'
+import { entriesBytes, payloadBytes } from '../entry-bytes.ts'
+import { appendThread, type Message, newMessage, type Snapshot } from '../message.ts'
+import type { RaftDeps, RaftOptions } from '../raft-options.ts'
+import { RawNode } from './raw-node.ts'
+import { type Ready, ReadyTracker, takeMessages, takeMessagesAfterAppend } from './ready.ts'
+
+export interface NumberedReady extends Ready {
+  /** The sequence number of this Ready, from 1. */
+  readonly number: number
+  /** To be sent only when this Ready is durable. `messages` may be sent immediately. */
+  readonly persistedMessages: readonly Message[]
+}
+
+interface Unpersisted {
+  readonly number: number
+  /** Messages of the node to itself, delivered when the Ready with this number is durable. */
+  readonly messages: readonly Message[]
+}
+
+interface Applying {
+  readonly lastIndex: LogIndex
+  readonly bytes: number
+  readonly payloadBytes: number
+}
+
+/**
+ * A node whose Readies are numbered. The host of many groups can write the Readies of all of them in one batch and then
+ * report to each node up to which number it is durable. Several Readies may be in flight. Entries are handed out to be
+ * applied only when they are durable on this node. (raft-rs: `on_persist_ready`.)
+ */
+export class AsyncReadyNode extends RawNode {
+  readonly #tracker: ReadyTracker
+  #number = 0
+  readonly #unpersisted: Unpersisted[] = []
+  readonly #applying: Applying[] = []
+
+  constructor(deps: RaftDeps, options: RaftOptions) {
+    super(deps, options)
+    this.#tracker = new ReadyTracker(this.raft.core, false)
+  }
+
+  get hasReady(): boolean {
+    return this.#tracker.hasReady
+  }
+
+  /** The snapshot that the next Ready will contain. The host must apply it in place of all its data of the group. */
+  get pendingSnapshot(): Snapshot | undefined {
+    return this.raft.core.log.unstable.nextSnapshot
+  }
+
+  /** Number of the newest Ready, or 0. */
+  get lastNumber(): number {
+    return this.#number
+  }
+
+  ready(): NumberedReady {
+    const { core } = this.raft
+    const { softState, hardState, readStates, entries, snapshot, committedEntries, mustSync } = this.#tracker.take()
+    const number = ++this.#number
+    const messages: Message[] = []
+    const persistedMessages: Message[] = []
+    const toSelf: Message[] = []
+    for (const message of takeMessagesAfterAppend(core))
+      (message.to === core.id ? toSelf : persistedMessages).push(message)
+    // Vote requests wait until this Ready is durable. Otherwise a crash could lose entries that the request counted, and the node
+    // could campaign again in the same term with its shorter log and votes that were given to the longer one.
+    for (const message of takeMessages(core)) (message.type === 'vote' ? persistedMessages : messages).push(message)
+    const { hasEntries } = core.log.unstable
+    // After a change of term the unstable entries need a new acknowledgement: the node ignores those of older terms.
+    const isNewTerm = hardState !== undefined && hasEntries
+    if (entries.length > 0 || snapshot !== undefined || isNewTerm) {
+      const index = hasEntries ? core.log.lastIndex : 0
+      const logTerm = hasEntries ? core.log.lastTerm : 0
+      toSelf.push(newMessage('storage-append-response', core.id, appendThread, core.term, { index, logTerm, snapshot }))
+    }
+    if (toSelf.length > 0) this.#unpersisted.push({ number, messages: toSelf })
+    let bytes = 0
+    const last = committedEntries.at(-1)
+    if (last !== undefined) {
+      bytes = entriesBytes(committedEntries)
+      this.#applying.push({ lastIndex: last.index, bytes, payloadBytes: payloadBytes(committedEntries) })
+    }
+    this.#tracker.accept({ committedEntries }, bytes)
+    // Avoid spread syntax, which took longer than the rest of this method.
+    return {
+      softState,
+      hardState,
+      readStates,
+      entries,
+      snapshot,
+      committedEntries,
+      mustSync,
+      messages,
+      number,
+      persistedMessages,
+    }
+  }
+
+  /** All Readies up to this number are durable. */
+  persisted(number: number): void {
+    checkArgument('number', number, is.anyNumber)
+    assert(number <= this.#number, 'only a Ready that was handed out can be durable')
+    while (this.#unpersisted.length > 0 && this.#unpersisted[0]!.number <= number) {
+      for (const message of this.#unpersisted.shift()!.messages) this.raft.step(message)
+    }
+  }
+
+  /** The host has applied the committed entries up to `index`. It may be in the middle of a Ready. */
+  appliedTo(index: LogIndex): void {
+    checkArgument('index', index, is.anyNumber)
+    let bytes = 0
+    let payload = 0
+    while (this.#applying.length > 0 && this.#applying[0]!.lastIndex <= index) {
+      const done = this.#applying.shift()!
+      bytes += done.bytes
+      payload += done.payloadBytes
+    }
+    this.raft.appliedTo(index, bytes, payload)
+  }
+}

@@ -1,0 +1,65 @@
+import { entriesBytes } from '../entry-bytes.ts'
+import { appendThread, applyThread, type Message, newMessage, type Snapshot } from '../message.ts'
+import type { RaftDeps, RaftOptions } from '../raft-options.ts'
+import { RawNode } from './raw-node.ts'
+import { type Ready, ReadyTracker, takeMessages, takeMessagesAfterAppend } from './ready.ts'
+
+/**
+ * A node that sends its storage messages without waiting for the responses, so that several Readies may be in flight
+ * (etcd's `AsyncStorageWrites`).
+ *
+ * A `storage-append` goes to {@link appendThread}, a `storage-apply` to {@link applyThread}. When the host has
+ * processed a message, it delivers the `responses` of that message, to this node and to others. It handles the messages
+ * to each thread in order and loses none. The two threads need not wait for each other.
+ *
+ * A `storage-append` without responses need not be synced, and a `storage-apply` never has to be. The entries and hard
+ * state of a Ready are repeated in its messages, so the host acts on the messages alone.
+ */
+export class AsyncStorageNode extends RawNode {
+  readonly #tracker: ReadyTracker
+
+  constructor(deps: RaftDeps, options: RaftOptions) {
+    super(deps, options)
+    this.#tracker = new ReadyTracker(this.raft.core, false)
+  }
+
+  get hasReady(): boolean {
+    return this.#tracker.hasReady
+  }
+
+  ready(): Ready {
+    const { core } = this.raft
+    const changes = this.#tracker.take()
+    const messages = takeMessages(core)
+    const messagesAfterAppend = takeMessagesAfterAppend(core)
+    const { entries, hardState, snapshot, committedEntries } = changes
+    if (entries.length > 0 || hardState !== undefined || snapshot !== undefined || messagesAfterAppend.length > 0) {
+      const { term, vote, commit } = hardState ?? { term: 0, vote: 0, commit: 0 }
+      const responses = [...messagesAfterAppend, ...this.#appendResponse(snapshot)]
+      messages.push(
+        newMessage('storage-append', appendThread, core.id, term, { entries, snapshot, vote, commit, responses }),
+      )
+    }
+    if (committedEntries.length > 0) {
+      const done = newMessage('storage-apply-response', core.id, applyThread, 0, { entries: committedEntries })
+      messages.push(
+        newMessage('storage-apply', applyThread, core.id, 0, { entries: committedEntries, responses: [done] }),
+      )
+    }
+    this.#tracker.accept(changes, entriesBytes(committedEntries))
+    return { ...changes, messages }
+  }
+
+  /**
+   * The response that reports, once the append is done, how far the log is durable. It carries the current term and is
+   * ignored in a later one: by then entries may have been replaced twice, and match by index and term without being
+   * durable.
+   */
+  #appendResponse(snapshot: Snapshot | undefined): Message[] {
+    const { log, id, term } = this.raft.core
+    const { hasEntries } = log.unstable
+    if (!hasEntries && snapshot === undefined) return []
+    const position = hasEntries ? { index: log.lastIndex, logTerm: log.lastTerm } : {}
+    return [newMessage('storage-append-response', id, appendThread, term, { ...position, snapshot })]
+  }
+}

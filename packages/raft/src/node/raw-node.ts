@@ -1,0 +1,244 @@
+import { checkArgument, checkBytes, is, type LogIndex, type Term } from '@stratakv/core'
+import { type ConfChange, confChangeCheck } from '../conf-change.ts'
+import type { ConfState, NodeId } from '../conf-state.ts'
+import type { Entry } from '../entry.ts'
+import { RaftLocalMessageError, RaftPeerNotFoundError } from '../errors.ts'
+import type { Membership } from '../membership/membership.ts'
+import { appendThread, applyThread, type Message, type MessageType, messageCheck, newLocalMessage } from '../message.ts'
+import type { Progress } from '../progress/progress.ts'
+import { Raft } from '../raft.ts'
+import { type RaftDeps, type RaftOptions, raftDepsCheck, raftOptionsCheck } from '../raft-options.ts'
+import { expediteCommit, sendHeartbeat } from '../replication.ts'
+import type { RaftRole } from '../role.ts'
+
+/** A point-in-time copy of a node's state. */
+export interface RaftStatus {
+  readonly id: NodeId
+  readonly term: Term
+  readonly vote: NodeId
+  readonly role: RaftRole
+  readonly leader: NodeId
+  readonly transferee: NodeId
+  readonly committed: LogIndex
+  readonly applied: LogIndex
+  readonly firstIndex: LogIndex
+  readonly lastIndex: LogIndex
+  /** Index of the last entry that is known to be durable on this node. */
+  readonly persisted: LogIndex
+  readonly membership: Membership
+}
+
+const noBytes = new Uint8Array(0)
+const localTypes: ReadonlySet<MessageType> = new Set<MessageType>([
+  'hup',
+  'beat',
+  'unreachable',
+  'snapshot-status',
+  'check-quorum',
+  'storage-append',
+  'storage-append-response',
+  'storage-apply',
+  'storage-apply-response',
+])
+const responseTypes: ReadonlySet<MessageType> = new Set<MessageType>([
+  'append-response',
+  'vote-response',
+  'heartbeat-response',
+  'unreachable',
+  'read-index-response',
+  'pre-vote-response',
+])
+
+const typeCheck = is.oneOf('conf-change', 'conf-change-v2')
+
+/** The API that all three node types share. The subclasses differ in how the host writes the log. */
+export abstract class RawNode {
+  protected readonly raft: Raft
+
+  constructor(deps: RaftDeps, options: RaftOptions) {
+    checkArgument('deps', deps, raftDepsCheck)
+    checkArgument('options', options, raftOptionsCheck)
+    this.raft = new Raft(deps, options)
+  }
+
+  /** True when `ready` has something for the host to do. */
+  abstract get hasReady(): boolean
+
+  get role(): RaftRole {
+    return this.raft.core.role
+  }
+
+  get term(): Term {
+    return this.raft.core.term
+  }
+
+  /** 0 when no leader is known. */
+  get leader(): NodeId {
+    return this.raft.core.leader
+  }
+
+  get lastIndex(): LogIndex {
+    return this.raft.core.log.lastIndex
+  }
+
+  tick(): void {
+    this.raft.tick()
+  }
+
+  /**
+   * Advances a follower's election timer, because it has received nothing from its leader for at least `count` ticks.
+   * It still waits a few ticks before it campaigns, so that a live leader can respond.
+   */
+  addMissedTicks(count: number): void {
+    checkArgument('count', count, is.anyNumber)
+    const { core } = this.raft
+    const { electionTicks, heartbeatTicks } = core.options
+    if (core.role !== 'follower') return
+    core.electionElapsed = Math.max(core.electionElapsed, Math.min(count, electionTicks - heartbeatTicks))
+  }
+
+  /** Handles a message from another node. @throws RaftLocalMessageError, RaftPeerNotFoundError, RaftProposalDroppedError */
+  step(message: Message): void {
+    checkArgument('message', message, messageCheck)
+    const { type, from } = message
+    const isFromStorage = from === appendThread || from === applyThread
+    if (localTypes.has(type) && !isFromStorage) throw new RaftLocalMessageError(type)
+    if (responseTypes.has(type) && this.raft.core.progress(from) === undefined) throw new RaftPeerNotFoundError()
+    this.raft.step(message)
+  }
+
+  /** Starts an election now instead of after the election timeout. */
+  campaign(): void {
+    this.#local('hup', {})
+  }
+
+  /** @throws RaftProposalDroppedError */
+  propose(data: Uint8Array, context: Uint8Array = noBytes): void {
+    checkBytes('data', data)
+    checkBytes('context', context)
+    this.#propose([{ type: 'normal', term: 0, index: 0, data, context }])
+  }
+
+  /** Proposes one entry for each element, all of them or none. Followers get them in the same append. @throws RaftProposalDroppedError */
+  proposeAll(entries: readonly Uint8Array[]): void {
+    checkArgument('entries', entries, is.byteArrays)
+    this.#propose(entries.map((data): Entry => ({ type: 'normal', term: 0, index: 0, data, context: noBytes })))
+  }
+
+  /**
+   * Proposes a membership change, with `data` encoded by the group's codec. If the change is not allowed when the
+   * leader receives it, an empty entry is committed instead.
+   * @throws RaftProposalDroppedError
+   */
+  proposeConfChange(type: 'conf-change' | 'conf-change-v2', data: Uint8Array, context: Uint8Array = noBytes): void {
+    checkArgument('type', type, typeCheck)
+    checkBytes('data', data)
+    checkBytes('context', context)
+    this.#propose([{ type, term: 0, index: 0, data, context }])
+  }
+
+  /** The host calls this when it applies a committed membership change. @throws RaftMembershipError */
+  applyConfChange(change: ConfChange): ConfState {
+    checkArgument('change', change, confChangeCheck)
+    return this.raft.applyConfChange(change)
+  }
+
+  /**
+   * Requests the index that must be applied before a read. A later Ready returns it as a read state with this
+   * `context`. The request can be lost, so the host must retry.
+   */
+  readIndex(context: Uint8Array): void {
+    checkBytes('context', context)
+    const entry = { type: 'normal', term: 0, index: 0, data: context, context: noBytes } as const
+    this.#local('read-index', { entries: [entry] })
+  }
+
+  /**
+   * With `skipBroadcastCommit`: broadcasts the commit index as soon as the entry at `index` is committed, instead of
+   * with the next append or heartbeat. Does nothing unless this node is the leader.
+   */
+  expediteCommit(index: LogIndex): void {
+    checkArgument('index', index, is.anyNumber)
+    if (this.role === 'leader') expediteCommit(this.raft.core, index)
+  }
+
+  /** Sends a heartbeat to the node `to`, or to all members, now. Does nothing if this node does not lead. */
+  ping(to?: NodeId): void {
+    if (to !== undefined) checkArgument('to', to, is.anyNumber)
+    if (this.role !== 'leader') return
+    if (to === undefined) this.#local('beat', {})
+    else sendHeartbeat(this.raft.core, to)
+  }
+
+  transferLeader(to: NodeId): void {
+    checkArgument('to', to, is.anyNumber)
+    this.raft.step(newLocalMessage('transfer-leader', this.raft.core.id, { from: to }))
+  }
+
+  /**
+   * Makes a leader a follower. It can lead again only in a later term. For use after a failed leader transfer, whose
+   * `timeout-now` may still arrive: see {@link Lease}.
+   */
+  stepDown(): void {
+    const { core } = this.raft
+    if (core.role === 'leader') core.becomeFollower(core.term, 0)
+  }
+
+  forgetLeader(): void {
+    this.#local('forget-leader', {})
+  }
+
+  /** The host could not deliver messages to the node `id`, so some are probably lost. */
+  reportUnreachable(id: NodeId): void {
+    checkArgument('id', id, is.unsigned)
+    this.#local('unreachable', { from: id })
+  }
+
+  /** Reports to the leader whether the node `id` has accepted the snapshot that was sent to it. */
+  reportSnapshot(id: NodeId, isAccepted: boolean): void {
+    checkArgument('id', id, is.unsigned)
+    checkArgument('isAccepted', isAccepted, is.boolean)
+    this.#local('snapshot-status', { from: id, reject: !isAccepted })
+  }
+
+  get status(): RaftStatus {
+    const { id, term, vote, role, leader, transferee, log, members } = this.raft.core
+    return {
+      id,
+      term,
+      vote,
+      role,
+      leader,
+      transferee,
+      committed: log.committed,
+      applied: log.applied,
+      firstIndex: log.firstIndex,
+      lastIndex: log.lastIndex,
+      persisted: log.unstable.offset - 1,
+      membership: members.membership,
+    }
+  }
+
+  /**
+   * Replication progress of every member, the leader included, ascending by id. Meaningful on a leader only. Must not
+   * be modified.
+   */
+  get progress(): ReadonlyMap<NodeId, Readonly<Progress>> {
+    const { memberIds, members } = this.raft.core
+    return new Map(memberIds.map((id) => [id, members.progress.get(id)!]))
+  }
+
+  /** The randomized election timeout, in ticks. Only tests set this. */
+  set electionTimeout(ticks: number) {
+    this.raft.core.electionTimeout = ticks
+  }
+
+  /** The leader assigns the term and index. */
+  #propose(entries: readonly Entry[]): void {
+    this.#local('propose', { entries })
+  }
+
+  #local(type: MessageType, fields: Partial<Message>): void {
+    this.raft.step(newLocalMessage(type, this.raft.core.id, fields))
+  }
+}

@@ -1,0 +1,28 @@
+import { checkArgument, is } from '@stratakv/core'
+import type { Message } from './message.ts'
+
+/**
+ * Keeps a replica from voting during the first election timeout after a restart. It may have acknowledged a leader just
+ * before the restart, and that leader's lease relies on such a node not voting for another. Votes for a leader transfer
+ * are allowed, because the leader itself requested the election.
+ */
+export class RestartVoteGuard {
+  #ticksLeft: number
+
+  constructor(ticks: number) {
+    checkArgument('ticks', ticks, is.anyNumber)
+    this.#ticksLeft = ticks
+  }
+
+  tick(): void {
+    if (this.#ticksLeft > 0) this.#ticksLeft--
+  }
+
+  /** True if the message may be stepped into Raft. */
+  allows(message: Message): boolean {
+    checkArgument('message', message, is.anyObject)
+    const { type, context } = message
+    if (this.#ticksLeft === 0 || (type !== 'vote' && type !== 'pre-vote')) return true
+    return context.length > 0
+  }
+}

@@ -1,0 +1,31 @@
+/** Waits up to this long fall into the first bucket. */
+const firstBucketMs = 0.1
+/** Ratio between consecutive bucket bounds, and thus the maximum factor by which a percentile is overestimated. */
+const growth = 1.2
+/** The last bound is about two minutes. Longer waits fall into the last bucket. */
+const bucketCount = 78
+
+/** A histogram of the time from proposal to commit, over all writes of a store. */
+export class ProposeWaitHistogram {
+  readonly #counts = new Uint32Array(bucketCount)
+  #count = 0
+
+  add(waitMs: number): void {
+    const bucket = waitMs <= firstBucketMs ? 0 : Math.ceil(Math.log(waitMs / firstBucketMs) / Math.log(growth))
+    this.#counts[Math.min(bucket, bucketCount - 1)]!++
+    this.#count++
+  }
+
+  /** The 99th percentile of the waits since the last call, in ms; `undefined` when there were none. */
+  take(): number | undefined {
+    if (this.#count === 0) return undefined
+    let remaining = Math.ceil(this.#count * 0.99)
+    const bucket = this.#counts.findIndex((count) => {
+      remaining -= count
+      return remaining <= 0
+    })
+    this.#counts.fill(0)
+    this.#count = 0
+    return firstBucketMs * growth ** bucket
+  }
+}

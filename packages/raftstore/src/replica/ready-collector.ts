@@ -1,0 +1,133 @@
+import type { LogIndex, RegionId } from '@stratakv/core'
+import type { AsyncReadyNode, HardState, Message, RaftRole } from '@stratakv/raft'
+import type { PeerMessage } from '../peer-message.ts'
+import { encodePeerId, peerIdKey } from '../state-records.ts'
+import { logChangesOf } from './log-changes.ts'
+import { type SenderContext, toPeerMessage } from './outgoing-message.ts'
+import type { ReplicaLog } from './replica-log.ts'
+import type { ReplicaMembers } from './replica-members.ts'
+import type { ReplicaReady } from './replica-options.ts'
+import type { ReplicaReads } from './replica-reads.ts'
+import { UnpersistedReadies } from './unpersisted-readies.ts'
+
+/** The live replica state that the collector reads. */
+export interface ReadyContext extends SenderContext {
+  readonly regionId: RegionId
+  readonly hardState: HardState
+  readonly log: ReplicaLog
+  readonly node: AsyncReadyNode
+  readonly members: ReplicaMembers
+}
+
+export interface ReadyCollectorDeps {
+  readonly reads: ReplicaReads
+  /** Called when the replica's role or leader changes. */
+  readonly onRole: (role: RaftRole) => void
+}
+
+/** Converts Raft's Readies into tasks for the store, and tracks which are not finished yet. */
+export class ReadyCollector {
+  readonly #replica: ReadyContext
+  readonly #deps: ReadyCollectorDeps
+  readonly #unpersisted = new UnpersistedReadies()
+  #applyingIndex: LogIndex
+  #isRestoring = false
+  #hasWrittenPeerId = false
+  /** Leader only: no snapshot that may still be in flight has a greater index. */
+  sentSnapshotIndex: LogIndex = 0
+
+  /** `applied` is the replica's applied index when it was opened. */
+  constructor(replica: ReadyContext, applied: LogIndex, deps: ReadyCollectorDeps) {
+    this.#replica = replica
+    this.#applyingIndex = applied
+    this.#deps = deps
+  }
+
+  /** True when everything that `collect` has returned is durable. */
+  get isDurable(): boolean {
+    return this.#unpersisted.isEmpty
+  }
+
+  /** Index of the last entry handed to the apply loop. It may not be applied yet. */
+  get applyingIndex(): LogIndex {
+    return this.#applyingIndex
+  }
+
+  /** True while a Raft snapshot is being applied. */
+  get isRestoring(): boolean {
+    return this.#isRestoring
+  }
+
+  /**
+   * Returns the next Ready, or `undefined` if there is none. `isIdle` reports whether all earlier ones are durable and
+   * applied.
+   */
+  collect(isIdle: () => boolean): ReplicaReady | undefined {
+    const { node, log } = this.#replica
+    if (!node.hasReady) return undefined
+    // A snapshot replaces everything, so no other Ready of this replica may be in flight.
+    if (this.#isRestoring || (node.pendingSnapshot !== undefined && !isIdle())) return undefined
+    const { reads, onRole } = this.#deps
+    const ready = node.ready()
+    // Earlier leaders may have sent a snapshot of any entry that this one has inherited.
+    if (ready.softState?.role === 'leader') this.sentSnapshotIndex = log.lastIndex()
+    if (ready.softState !== undefined) onRole(ready.softState.role)
+    for (const { index, context } of ready.readStates) reads.onReadIndex(context, index)
+    const { entries, committedEntries, snapshot, number } = ready
+    if (snapshot !== undefined) {
+      this.#isRestoring = true
+      log.restore(snapshot)
+    }
+    log.append(entries)
+    const last = committedEntries.at(-1)
+    if (last !== undefined) {
+      this.#applyingIndex = last.index
+      reads.committed(last)
+    }
+    const { regionId, meta, hardState } = this.#replica
+    const changes = logChangesOf(regionId, ready, hardState, log.lastIndex())
+    // Written even if the hard state is unchanged: an uninitialized peer can repeat a vote that it inherited from an older peer.
+    if (log.lastIndex() === 0 && hardState.term > 0 && !this.#hasWrittenPeerId) {
+      this.#hasWrittenPeerId = true
+      changes.push({ type: 'put', regionId, key: peerIdKey, value: encodePeerId(meta.id) })
+    }
+    return {
+      changes,
+      messages: this.#outgoing(ready.messages),
+      persistedMessages: this.#outgoing(ready.persistedMessages),
+      committedEntries,
+      snapshot,
+      number,
+    }
+  }
+
+  /** See `Replica.track`. */
+  track(number: number, onPersisted: () => void): void {
+    this.#unpersisted.add(number, onPersisted)
+  }
+
+  /** Marks the Ready with this number as durable. */
+  durable(number: number): void {
+    for (const done of this.#unpersisted.durable(number)) this.#replica.node.persisted(done)
+  }
+
+  /** Records that a snapshot at `index` has been applied. */
+  restored(index: LogIndex): void {
+    this.#isRestoring = false
+    this.#applyingIndex = index
+  }
+
+  #outgoing(messages: readonly Message[]): PeerMessage[] {
+    const outgoing: PeerMessage[] = []
+    for (const message of messages) {
+      const to = this.#replica.members.byId(message.to)
+      // The receiver was just removed, or is not known to this replica yet.
+      if (to === undefined) continue
+      if (message.snapshot !== undefined)
+        this.sentSnapshotIndex = Math.max(this.sentSnapshotIndex, message.snapshot.index)
+      if (message.type === 'timeout-now') this.#deps.reads.forfeitLease(message.term)
+      outgoing.push(toPeerMessage(message, this.#replica, to))
+    }
+    return outgoing
+  }
+}

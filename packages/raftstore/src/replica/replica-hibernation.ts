@@ -1,0 +1,287 @@
+import type { Clock, Instant, LogIndex, Peer, PeerId } from '@stratakv/core'
+import type { AsyncReadyNode } from '@stratakv/raft'
+import type { ExtraMessageKind, PeerMessage } from '../peer-message.ts'
+import type { ApplyProgress } from '../region-state.ts'
+import { extraMessage, type SenderContext } from './outgoing-message.ts'
+import type { ReplicaLog } from './replica-log.ts'
+import type { HibernationOptions, ReplicaDeps, ReplicaOptions } from './replica-options.ts'
+
+/** The state that determines whether a leader may hibernate. */
+export interface LeaderIdleState {
+  readonly lastIndex: LogIndex
+  readonly committed: LogIndex
+  readonly applied: LogIndex
+  /** The match index of each peer. */
+  readonly matches: readonly LogIndex[]
+  /**
+   * True if a request is waiting for the leader, or if it is doing something that needs ticks: a leader transfer, a
+   * merge or a snapshot.
+   */
+  readonly hasWork: boolean
+}
+
+/**
+ * True when a leader has nothing to send to any member. (TiKV components/raftstore/src/store/hibernate_state.rs and peer.rs,
+ * check_before_tick.)
+ */
+export function canLeaderHibernate({ lastIndex, committed, applied, matches, hasWork }: LeaderIdleState): boolean {
+  return !hasWork && committed === lastIndex && applied === lastIndex && matches.every((match) => match === lastIndex)
+}
+
+/** The state that determines whether a follower accepts a hibernate request. */
+export interface FollowerIdleState {
+  /** True when the request comes from the leader of the follower's term. */
+  readonly isFromCurrentLeader: boolean
+  /** The leader's last index, from the request. */
+  readonly leaderLastIndex: LogIndex
+  readonly lastIndex: LogIndex
+  readonly committed: LogIndex
+  readonly hasWork: boolean
+}
+
+/** True when a follower has the leader's whole log, and knows that all of it is committed. */
+export function canFollowerHibernate(context: FollowerIdleState): boolean {
+  const { isFromCurrentLeader, leaderLastIndex, lastIndex, committed, hasWork } = context
+  return isFromCurrentLeader && !hasWork && lastIndex === leaderLastIndex && committed === lastIndex
+}
+
+/**
+ * The hibernation state machine of a replica. A hibernating replica ignores ticks: it sends nothing and starts no
+ * election. Requests and messages wake it up.
+ *
+ * Ignoring ticks is safe, because it only delays a follower's vote or a leader's step-down. A follower that is woken by
+ * anything but its leader catches up on the ticks that it ignored. Reads do not depend on ticks but on the lease, which
+ * follows the clock and expires during hibernation. A later read needs ReadIndex, which wakes up the other peers.
+ */
+export class HibernateState {
+  readonly #options: HibernationOptions
+  /** A leader sends hibernate requests after this many idle ticks, which is one election timeout. */
+  readonly #minIdleTicks: number
+  #idleTicks = 0
+  #hibernatedTicks = 0
+  #isHibernating = false
+  /** True from when a leader sends hibernate requests until it sends anything else, which wakes up the receivers. */
+  #isRequesting = false
+  readonly #agreed = new Set<PeerId>()
+
+  constructor(options: HibernationOptions, electionTicks: number) {
+    this.#options = options
+    this.#minIdleTicks = electionTicks
+  }
+
+  get isHibernating(): boolean {
+    return this.#isHibernating
+  }
+
+  /** Length of the current or last hibernation. */
+  get hibernatedTicks(): number {
+    return this.#hibernatedTicks
+  }
+
+  /** Counts a tick during hibernation. Returns true if the stale check is due, which wakes up the replica. */
+  tickHibernating(isLeader: boolean): boolean {
+    this.#hibernatedTicks++
+    const { staleCheckTicks } = this.#options
+    if (this.#hibernatedTicks < (isLeader ? staleCheckTicks : 2 * staleCheckTicks)) return false
+    this.onActivity()
+    return true
+  }
+
+  /**
+   * Counts a tick of an active leader. Returns true if it should send hibernate requests. It does not while it is
+   * sending other messages, which could arrive after the request and wake up the receiver.
+   */
+  tickIdle(isSending: boolean, canRequest: () => boolean): boolean {
+    if (!this.#options.isEnabled) return false
+    if (++this.#idleTicks < this.#minIdleTicks || isSending) return false
+    this.#idleTicks = 0
+    this.#agreed.clear()
+    this.#isRequesting = canRequest()
+    return this.#isRequesting
+  }
+
+  /**
+   * Cancels a pending hibernate request, because heartbeats wake up the peers that have agreed. If the leader
+   * hibernated anyway, those peers would time out and elect another leader.
+   */
+  onHeartbeatSent(): void {
+    this.#isRequesting = false
+  }
+
+  /** Records that a peer has agreed to hibernate. Returns true if all `others` have, and none was woken up since. */
+  onHibernateResponse(member: PeerId, others: readonly PeerId[]): boolean {
+    if (!this.#isRequesting) return false
+    this.#agreed.add(member)
+    return others.every((id) => this.#agreed.has(id))
+  }
+
+  hibernate(): void {
+    this.#isHibernating = true
+    this.#hibernatedTicks = 0
+    this.#isRequesting = false
+  }
+
+  /** Must be called for each request and message. Returns true if the replica was hibernating. */
+  onActivity(): boolean {
+    const wasHibernating = this.#isHibernating
+    this.#isHibernating = false
+    this.#idleTicks = 0
+    this.#isRequesting = false
+    return wasHibernating
+  }
+}
+
+/** The live replica state that hibernation reads. */
+export interface HibernationContext extends SenderContext {
+  readonly isLeader: boolean
+  readonly leader: Peer | undefined
+  readonly hasWork: boolean
+  readonly progress: ApplyProgress
+  readonly node: Pick<
+    AsyncReadyNode,
+    'leader' | 'status' | 'progress' | 'hasReady' | 'lastIndex' | 'ping' | 'addMissedTicks'
+  >
+  readonly log: Pick<ReplicaLog, 'evictTo'>
+}
+
+/**
+ * Hibernates the replicas of an idle region, and wakes them up.
+ *
+ * When a leader has been idle for an election timeout and every peer has its whole log, it sends hibernate requests.
+ * Each peer hibernates immediately and responds, and the leader hibernates once all have responded. `onActivity`,
+ * `wakeUp` and the periodic stale check wake up a replica.
+ */
+export class ReplicaHibernation {
+  readonly #replica: HibernationContext
+  readonly #clock: Clock
+  readonly #deps: Pick<ReplicaDeps, 'send' | 'onWork'>
+  readonly #hibernation: HibernateState
+  readonly #hasTicksWithoutHeartbeat: boolean
+  #wokenAt: Instant = 0
+
+  constructor(
+    replica: HibernationContext,
+    deps: Pick<ReplicaDeps, 'clock' | 'send' | 'onWork'>,
+    options: ReplicaOptions,
+  ) {
+    this.#replica = replica
+    this.#clock = deps.clock
+    this.#deps = deps
+    this.#hibernation = new HibernateState(options.hibernation, options.electionTicks)
+    this.#hasTicksWithoutHeartbeat = options.heartbeatTicks > 1
+  }
+
+  get isHibernating(): boolean {
+    return this.#hibernation.isHibernating
+  }
+
+  /** When a leader last woke up. Peers are not counted as down for the time before that. */
+  get wokenAt(): Instant {
+    return this.#wokenAt
+  }
+
+  /** Must be called for each tick. Returns false if the replica is hibernating and Raft must not be ticked. */
+  shouldTick(): boolean {
+    if (!this.isHibernating) return true
+    if (!this.#hibernation.tickHibernating(this.#replica.isLeader)) return false
+    this.#resume()
+    return true
+  }
+
+  /** Must be called after Raft has been ticked. */
+  onTick(): void {
+    const replica = this.#replica
+    if (!replica.isLeader) return
+    const isSending = replica.node.hasReady
+    if (isSending) this.#hibernation.onHeartbeatSent()
+    // With a heartbeat on every tick, there is no idle tick to wait for.
+    if (this.#hibernation.tickIdle(isSending && this.#hasTicksWithoutHeartbeat, () => this.#canLeaderHibernate))
+      this.#broadcastHibernateRequest()
+  }
+
+  /**
+   * Wakes up a hibernating follower because a client needs the leader. The follower wakes up its leader, or campaigns
+   * if there is no response.
+   */
+  wakeUp(): void {
+    if (this.isHibernating) this.onActivity()
+  }
+
+  /**
+   * Leader only: sends the peer a heartbeat now. The response shows that the peer is alive, and lets the leader send
+   * what it lacks.
+   */
+  wakeUpPeer(id: PeerId): void {
+    if (this.isHibernating) {
+      this.onActivity()
+      return
+    }
+    this.#hibernation.onHeartbeatSent()
+    this.#replica.node.ping(id)
+    this.#deps.onWork()
+  }
+
+  /**
+   * Must be called for each request, and for each message with its sender. A leader that wakes up sends heartbeats to
+   * all peers. A follower that wakes up notifies its leader, unless the message came from it.
+   */
+  onActivity(from?: PeerId): void {
+    if (this.#hibernation.onActivity() && (from === undefined || from !== this.#replica.node.leader)) this.#resume()
+  }
+
+  onExtraMessage({ from, message }: PeerMessage, extra: ExtraMessageKind): void {
+    const { isLeader, term, node, hasWork } = this.#replica
+    if (extra === 'wake-up') {
+      // The sender may have been down. An immediate heartbeat starts its catch-up.
+      if (isLeader) this.wakeUpPeer(from.id)
+      else this.wakeUp()
+    } else if (extra === 'hibernate-request') {
+      const isFromCurrentLeader = !isLeader && message.term === term && node.leader === from.id
+      const { lastIndex, committed } = node.status
+      if (!canFollowerHibernate({ isFromCurrentLeader, leaderLastIndex: message.index, lastIndex, committed, hasWork }))
+        return
+      this.#hibernate()
+      this.#deps.send(extraMessage(this.#replica, from, 'hibernate-response'))
+    } else if (isLeader && message.term === term && message.index === node.lastIndex) {
+      const others = this.#others.map(({ id }) => id)
+      if (this.#hibernation.onHibernateResponse(from.id, others) && this.#canLeaderHibernate) this.#hibernate()
+    }
+  }
+
+  #resume(): void {
+    const { isLeader, leader, node } = this.#replica
+    this.#wokenAt = this.#clock.now()
+    if (isLeader) node.ping()
+    else {
+      // Otherwise a region whose leader is gone would wait for a whole election timeout from now on.
+      node.addMissedTicks(this.#hibernation.hibernatedTicks)
+      if (leader !== undefined) this.#deps.send(extraMessage(this.#replica, leader, 'wake-up'))
+    }
+    this.#deps.onWork()
+  }
+
+  #hibernate(): void {
+    const { log, progress } = this.#replica
+    this.#hibernation.hibernate()
+    log.evictTo(progress.applied.index)
+  }
+
+  #broadcastHibernateRequest(): void {
+    const others = this.#others
+    if (others.length === 0) this.#hibernate()
+    for (const to of others) this.#deps.send(extraMessage(this.#replica, to, 'hibernate-request'))
+  }
+
+  get #others(): readonly Peer[] {
+    const { region, meta } = this.#replica
+    return region.peers.filter(({ id }) => id !== meta.id)
+  }
+
+  get #canLeaderHibernate(): boolean {
+    const { node, progress, hasWork } = this.#replica
+    const { lastIndex, committed, transferee } = node.status
+    const matches = [...node.progress.values()].map(({ match }) => match)
+    const isBusy = hasWork || transferee !== 0
+    return canLeaderHibernate({ lastIndex, committed, applied: progress.applied.index, matches, hasWork: isBusy })
+  }
+}

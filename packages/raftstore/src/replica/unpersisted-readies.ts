@@ -1,0 +1,33 @@
+interface PendingReady {
+  readonly number: number
+  isDurable: boolean
+  readonly onPersisted: () => void
+}
+
+/** The Readies of a replica that are not known to be durable yet, in order. */
+export class UnpersistedReadies {
+  readonly #readies: PendingReady[] = []
+
+  get isEmpty(): boolean {
+    return this.#readies.length === 0
+  }
+
+  /** `onPersisted` is called when this Ready and all earlier ones are durable. */
+  add(number: number, onPersisted: () => void): void {
+    this.#readies.push({ number, isDurable: false, onPersisted })
+  }
+
+  /**
+   * Marks a Ready as durable. Yields, in order, the numbers of the Readies that are now durable together with all
+   * earlier ones.
+   */
+  *durable(number: number): IterableIterator<number> {
+    const done = this.#readies.find((readies) => readies.number === number)
+    if (done !== undefined) done.isDurable = true
+    while (this.#readies[0]?.isDurable) {
+      const first = this.#readies.shift()!
+      first.onPersisted()
+      yield first.number
+    }
+  }
+}

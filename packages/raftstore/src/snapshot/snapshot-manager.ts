@@ -1,0 +1,231 @@
+import { type Checksum, type Clock, type LogIndex, type Region, type RegionId, toHex } from '@stratakv/core'
+import type { Snapshot } from '@stratakv/raft'
+import { SnapshotRejectedError } from '../errors.ts'
+import type { PeerMessage, PeerTransport } from '../peer-message.ts'
+import type { Replica } from '../replica/replica.ts'
+import type { ReplicaReady } from '../replica/replica-options.ts'
+import { decodeSnapshotData } from '../wire/snapshot-record.ts'
+import { AcceptedSnapshots } from './accepted-snapshots.ts'
+import { type ApplySnapshotDeps, applySnapshot, type IncomingSnapshot, type ReplacedRegion } from './apply-snapshot.ts'
+import { OutgoingSnapshots } from './outgoing-snapshots.ts'
+import { snapshotChunks } from './snapshot-source.ts'
+import type { SnapshotName } from './snapshot-spool.ts'
+
+/** The local replicas that overlap the key range of an incoming snapshot. */
+export interface SnapshotOverlaps {
+  /** Replicas that must stay. The snapshot is rejected while there is one. */
+  readonly blockers: readonly Replica[]
+  /** Replicas of regions that were merged on other stores. They are removed when the snapshot is restored. */
+  readonly replaced: readonly Replica[]
+}
+
+export interface SnapshotManagerDeps extends ApplySnapshotDeps {
+  readonly clock: Clock
+  readonly checksum: Checksum
+  readonly transport: PeerTransport
+  readonly overlapsWith: (region: Region) => SnapshotOverlaps
+  readonly onFailed: (error: Error) => void
+}
+
+/** Numbers of Raft snapshots on a store. */
+export interface SnapshotCounts {
+  readonly sending: number
+  readonly receiving: number
+  /** Received, and waiting to be applied or being applied. */
+  readonly applying: number
+}
+
+export interface SnapshotApplication {
+  readonly replaced: readonly ReplacedRegion[]
+  readonly ready: () => Promise<void>
+  readonly onRestored: () => void
+  /** Called instead of `onRestored` when the file was corrupt, with what is on disk now. */
+  readonly onCorrupted: (stored: IncomingSnapshot) => void
+}
+
+export interface SnapshotManagerOptions {
+  readonly chunkBytes: number
+}
+
+/**
+ * Sends and receives Raft snapshots. A snapshot initializes a new replica, or catches up one that needs entries which
+ * the leader has compacted.
+ *
+ * The leader's store streams the region from an engine snapshot in chunks, which the receiver writes to a file. When
+ * the file is durable, Raft accepts the snapshot and {@link applySnapshot} replaces the replica's data. Later entries
+ * are replicated through the log.
+ */
+export class SnapshotManager {
+  readonly #deps: SnapshotManagerDeps
+  readonly #chunkBytes: number
+  readonly #outgoing: OutgoingSnapshots
+  readonly #receiving = new Set<RegionId>()
+  readonly #accepted = new AcceptedSnapshots()
+  #sendingCount = 0
+  #applying: Promise<void> = Promise.resolve()
+
+  constructor(deps: SnapshotManagerDeps, { chunkBytes }: SnapshotManagerOptions) {
+    this.#deps = deps
+    this.#chunkBytes = chunkBytes
+    this.#outgoing = new OutgoingSnapshots(deps)
+  }
+
+  get counts(): SnapshotCounts {
+    return { sending: this.#sendingCount, receiving: this.#receiving.size, applying: this.#accepted.count }
+  }
+
+  /** See {@link OutgoingSnapshots.want}. */
+  request(region: Region, atLeast: LogIndex): Snapshot | undefined {
+    return this.#outgoing.request(region, atLeast)
+  }
+
+  /** Must be called when the region's replica is removed from the store. */
+  forget(regionId: RegionId): void {
+    for (const name of this.#accepted.forget(regionId)) this.#remove(name)
+    this.#outgoing.drop(regionId)
+  }
+
+  send(replica: Replica, message: PeerMessage): void {
+    const { snapshot, to } = message.message
+    const accepted = snapshot && this.#outgoing.acquire(snapshot, replica.regionId)
+    if (accepted === undefined) {
+      replica.reportSnapshot(to, false)
+      return
+    }
+    const { region, engine, release } = accepted
+    const chunks = snapshotChunks(engine, region, this.#deps.checksum, { chunkBytes: this.#chunkBytes })
+    this.#sendingCount++
+    this.#deps.transport.sendSnapshot(message, chunks, (isAccepted) => {
+      this.#sendingCount--
+      try {
+        release()
+        replica.reportSnapshot(to, isAccepted)
+      } catch (error) {
+        this.#deps.onFailed(error as Error)
+      }
+    })
+  }
+
+  /**
+   * Receives a snapshot from another store's `send`. Resolves when it is complete and durable; the message may then be
+   * stepped into Raft.
+   * @throws SnapshotRejectedError, SnapshotCorruptionError, NoSpaceError, FileIoError
+   */
+  async receive({ regionId, to, message }: PeerMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const { snapshot } = message
+    if (snapshot === undefined) throw new SnapshotRejectedError(regionId, 'the message contains no snapshot')
+    const region = decodeSnapshotData(snapshot.data)
+    if (region.id !== regionId) throw new SnapshotRejectedError(regionId, `it belongs to region ${region.id}`)
+    if (!region.peers.some(({ id, storeId }) => id === to.id && storeId === to.storeId)) {
+      throw new SnapshotRejectedError(regionId, `peer ${to.id} is not among its peers`)
+    }
+    this.#checkOverlap(region)
+    if (this.#receiving.has(regionId))
+      throw new SnapshotRejectedError(regionId, 'another snapshot of the region is being received')
+    this.#receiving.add(regionId)
+    try {
+      await this.#deps.spool.receive({ regionId, index: snapshot.index, term: snapshot.term }, region, chunks)
+      // Another region may have started to overlap this one during the transfer.
+      if (this.#deps.overlapsWith(region).blockers.length > 0) this.discard({ regionId, message })
+      this.#checkOverlap(region)
+    } finally {
+      this.#receiving.delete(regionId)
+    }
+  }
+
+  /**
+   * Must be called after the message of a received snapshot was stepped into Raft. `pending` is the snapshot that Raft
+   * has accepted, if any. If that is a different one, the file of the received snapshot is removed.
+   */
+  afterStep(message: PeerMessage, pending: Snapshot | undefined): void {
+    const { snapshot } = message.message
+    if (snapshot === undefined || pending?.index !== snapshot.index || pending.term !== snapshot.term) {
+      this.discard(message)
+      return
+    }
+    const region = decodeSnapshotData(snapshot.data)
+    for (const superseded of this.#accepted.add(nameOf(message.regionId, snapshot), region)) this.#remove(superseded)
+  }
+
+  /** Removes the file of a received snapshot that Raft has not accepted. The file stays if Raft accepted the same snapshot before. */
+  discard({ regionId, message: { snapshot } }: Pick<PeerMessage, 'regionId' | 'message'>): void {
+    if (snapshot === undefined) return
+    const name = nameOf(regionId, snapshot)
+    if (!this.#accepted.has(name)) this.#remove(name)
+  }
+
+  #remove(name: SnapshotName): void {
+    this.#deps.spool.remove(name).catch(this.#deps.onFailed)
+  }
+
+  /**
+   * True if the message may be stepped into Raft. Another region may have started to overlap the snapshot since it was
+   * received.
+   */
+  canStep({ message: { snapshot } }: PeerMessage): boolean {
+    if (snapshot === undefined) return false
+    const region = decodeSnapshotData(snapshot.data)
+    return !this.#accepted.overlaps(region) && this.#deps.overlapsWith(region).blockers.length === 0
+  }
+
+  /**
+   * The replicas of other regions in the snapshot's range. Here `blockers` are replicas whose removal started after
+   * `canStep`.
+   */
+  overlapsOf({ data }: Snapshot): SnapshotOverlaps {
+    return this.#deps.overlapsWith(decodeSnapshotData(data))
+  }
+
+  /**
+   * Replaces the replica's data with the snapshot's. Snapshots are applied one at a time, because each saturates the
+   * disk. The replicas of `replaced` are stopped, and `ready` resolves when none of their writes is in flight. Resolves
+   * when the snapshot is applied or found corrupt, or when an engine has failed, which stops the store.
+   */
+  apply(
+    replica: Replica,
+    { snapshot }: ReplicaReady & { readonly snapshot: Snapshot },
+    { replaced, ready, onRestored, onCorrupted }: SnapshotApplication,
+  ): Promise<void> {
+    const { index, term, data } = snapshot
+    const region = decodeSnapshotData(data)
+    const name = nameOf(region.id, snapshot)
+    this.#accepted.begin(name)
+    this.#applying = this.#applying.then(async () => {
+      const position = { index, term }
+      const before = replica.isInitialized ? replica.region : undefined
+      await ready()
+      const incoming = { region, position, hardState: replica.hardState }
+      const isApplied = await applySnapshot(this.#deps, incoming, before, replaced)
+      this.#accepted.end(name)
+      if (!isApplied) return onCorrupted(incoming)
+      replica.restored(region, position)
+      onRestored()
+    })
+    this.#applying = this.#applying.catch(this.#deps.onFailed)
+    return this.#applying
+  }
+
+  /** Resolves when all snapshots passed to `apply` so far are applied or have failed. */
+  drained(): Promise<void> {
+    return this.#applying
+  }
+
+  async close(): Promise<void> {
+    this.#outgoing.close()
+    await this.#applying
+  }
+
+  #checkOverlap(region: Region): void {
+    const [blocker] = this.#deps.overlapsWith(region).blockers
+    if (blocker === undefined) return
+    const { id, startKey, endKey } = blocker.region
+    throw new SnapshotRejectedError(
+      region.id,
+      `it overlaps the local region ${id}, [${toHex(startKey)}, ${toHex(endKey)})`,
+    )
+  }
+}
+
+function nameOf(regionId: RegionId, { index, term }: Snapshot): SnapshotName {
+  return { regionId, index, term }
+}

@@ -1,0 +1,77 @@
+import type { Clock, Instant, Timer } from '@stratakv/core'
+import type { ApplyLoop } from './apply-loop.ts'
+
+/**
+ * Early acknowledgement is disabled for this long after a read had to wait for the engine, because more reads are
+ * likely.
+ */
+const readerWindowMs = 1000
+
+export interface ApplySchedulerDeps {
+  readonly clock: Clock
+  readonly applyLoop: Pick<ApplyLoop, 'isWaiting' | 'isUrgent' | 'start'>
+  readonly schedule: (run: () => void) => void
+  readonly isPollScheduled: () => boolean
+}
+
+export interface ApplySchedulerOptions {
+  /**
+   * How long acknowledged writes are batched before they are written to the engine, unless a read is waiting for them.
+   */
+  readonly applyDelayMs: number
+}
+
+/**
+ * Decides when staged writes are flushed to the engine, and whether writers or readers wait for that.
+ *
+ * While no read needs fresh writes, plain writes are acknowledged early and batched for a few milliseconds. A read that
+ * has to wait for the engine triggers an immediate flush. For a second after that, writes are acknowledged only once
+ * they are in the engine. They are then flushed after the next poll round, because the log write has priority.
+ */
+export class ApplyScheduler {
+  readonly #deps: ApplySchedulerDeps
+  readonly #delayMs: number
+  #isScheduled = false
+  #timer: Timer | undefined
+  #readersUntil: Instant = Number.NEGATIVE_INFINITY
+
+  constructor(deps: ApplySchedulerDeps, { applyDelayMs }: ApplySchedulerOptions) {
+    this.#deps = deps
+    this.#delayMs = applyDelayMs
+  }
+
+  /** True for a while after a read had to wait for the engine. Writes are not acknowledged early then. */
+  get hasReaders(): boolean {
+    return this.#deps.clock.now() < this.#readersUntil
+  }
+
+  /** Must be called at the end of each poll round. */
+  onRoundEnd(): void {
+    const { clock, applyLoop, schedule, isPollScheduled } = this.#deps
+    if (!applyLoop.isWaiting || this.#isScheduled) return
+    if (!applyLoop.isUrgent && !this.hasReaders) {
+      this.#timer ??= clock.after(this.#delayMs, () => {
+        this.#timer = undefined
+        applyLoop.start()
+      })
+      return
+    }
+    this.#isScheduled = true
+    const start = () => {
+      this.#isScheduled = false
+      applyLoop.start()
+    }
+    schedule(() => (isPollScheduled() ? schedule(start) : start()))
+  }
+
+  /** Must be called when a read waits for staged entries to reach the engine. */
+  onReaderWaits(): void {
+    const { clock, applyLoop } = this.#deps
+    this.#readersUntil = clock.now() + readerWindowMs
+    applyLoop.start()
+  }
+
+  close(): void {
+    this.#timer?.cancel()
+  }
+}

@@ -1,0 +1,120 @@
+import type { RegionId } from '@stratakv/core'
+import type { PeerMessage, PeerTransport } from '../peer-message.ts'
+import type { Replica } from '../replica/replica.ts'
+import type { ReplicaReady } from '../replica/replica-options.ts'
+import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
+import type { ApplyLoop } from './apply-loop.ts'
+import type { Inbox } from './inbox.ts'
+import type { LogWriter } from './log-writer.ts'
+import type { ReplicaLifecycle } from './replica-lifecycle.ts'
+import type { ReplicaTable } from './replica-table.ts'
+
+export interface RaftPollerDeps {
+  readonly replicas: ReplicaTable
+  readonly inbox: Inbox
+  readonly lifecycle: ReplicaLifecycle
+  readonly snapshots: SnapshotManager
+  readonly writer: LogWriter
+  readonly applyLoop: ApplyLoop
+  readonly transport: PeerTransport
+  /** Runs a function soon, but not synchronously. */
+  readonly schedule: (run: () => void) => void
+  readonly isStopped: () => boolean
+  /** Takes the ticks that are due. Returns a predicate for the regions to tick. */
+  readonly takeTicks: () => ((id: RegionId) => boolean) | undefined
+  /** Called at the end of each poll round. */
+  readonly onRoundEnd: () => void
+}
+
+/**
+ * The store's poll loop. Messages, commands and ticks mark replicas as dirty, and a poll round collects the Ready of
+ * each. It sends the messages that need not wait for persistence, submits all log changes to the log engine in one
+ * write, and passes committed entries to the apply loop.
+ */
+export class RaftPoller {
+  readonly #deps: RaftPollerDeps
+  readonly #dirty = new Set<Replica>()
+  /** Messages to be sent at the end of the round. */
+  #outbox: PeerMessage[] = []
+  #isTickDue = false
+  #isScheduled = false
+
+  constructor(deps: RaftPollerDeps) {
+    this.#deps = deps
+  }
+
+  /** True if a poll round is scheduled. */
+  get isScheduled(): boolean {
+    return this.#isScheduled
+  }
+
+  /** Schedules a poll round. */
+  schedule(): void {
+    const { isStopped, schedule, writer, applyLoop } = this.#deps
+    if (this.#isScheduled || isStopped()) return
+    this.#isScheduled = true
+    schedule(() => {
+      this.#isScheduled = false
+      if (isStopped() || writer.isStalled) applyLoop.start()
+      else this.#poll()
+    })
+  }
+
+  /** Polls the replica in the next round. */
+  markDirty(replica: Replica): void {
+    this.#dirty.add(replica)
+    this.schedule()
+  }
+
+  /** Stops polling the replica. */
+  forget(replica: Replica): void {
+    this.#dirty.delete(replica)
+  }
+
+  /** Sends a message at the end of the next round, after Raft's messages. */
+  enqueueMessage(message: PeerMessage): void {
+    this.#outbox.push(message)
+    this.schedule()
+  }
+
+  /** Ticks replicas in the next round. Missed ticks are not replayed, because elections would then start too soon. */
+  tick(): void {
+    this.#isTickDue = true
+    this.schedule()
+  }
+
+  #poll(): void {
+    const { replicas, inbox, transport, writer, takeTicks, onRoundEnd } = this.#deps
+    inbox.deliver()
+    const isDue = this.#isTickDue ? takeTicks() : undefined
+    this.#isTickDue = false
+    if (isDue !== undefined) for (const replica of replicas.values()) if (isDue(replica.regionId)) replica.tick()
+    const dirty = [...this.#dirty]
+    this.#dirty.clear()
+    for (const replica of dirty) {
+      const ready = replicas.isChanging(replica.regionId) ? undefined : replica.collect()
+      if (ready !== undefined) this.#handleReady(replica, ready)
+    }
+    for (const message of this.#outbox.splice(0)) transport.send(message)
+    writer.flush()
+    onRoundEnd()
+  }
+
+  #handleReady(replica: Replica, ready: ReplicaReady): void {
+    const { isStopped, writer, lifecycle, applyLoop } = this.#deps
+    const { changes, messages, persistedMessages, committedEntries, snapshot, number } = ready
+    for (const message of messages) this.#send(replica, message)
+    replica.track(number, () => {
+      if (!isStopped()) for (const message of persistedMessages) this.#send(replica, message)
+    })
+    if (snapshot !== undefined) lifecycle.restore(replica, { ...ready, snapshot })
+    else if (changes.length > 0) writer.add(changes, () => replica.durable(number))
+    else replica.durable(number)
+    if (committedEntries.length > 0) applyLoop.add({ target: replica.applying, entries: committedEntries })
+  }
+
+  #send(replica: Replica, message: PeerMessage): void {
+    if (message.message.type === 'snapshot') this.#deps.snapshots.send(replica, message)
+    else this.#deps.transport.send(message)
+  }
+}

@@ -1,0 +1,330 @@
+import {
+  assert,
+  isPromise,
+  type KvEngine,
+  type Peer,
+  type RaftLogEngine,
+  type Region,
+  type RegionId,
+  RegionNotFoundError,
+  type StoreId,
+} from '@stratakv/core'
+import type { HardState, Snapshot } from '@stratakv/raft'
+import type { ApplyEffect } from '../apply/apply-entry.ts'
+import type { PeerMessage } from '../peer-message.ts'
+import { isSoleVoter } from '../region-voters.ts'
+import {
+  hardStateOf,
+  type LoadedReplica,
+  loadReplica,
+  loadRestoredEpoch,
+  removedPeerOf,
+  replicaFromSplit,
+  uninitializedReplica,
+} from '../replica/load-replica.ts'
+import type { Replica } from '../replica/replica.ts'
+import type { ReplicaReady } from '../replica/replica-options.ts'
+import type { IncomingSnapshot } from '../snapshot/apply-snapshot.ts'
+import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
+import { decodePeerId, peerIdKey, type RegionRecord, raftStateKey } from '../state-records.ts'
+import type { ApplyLoop, MergeCandidate } from './apply-loop.ts'
+import type { LogWriter } from './log-writer.ts'
+import type { RegionObservers } from './region-observers.ts'
+import { destroyReplica } from './replica-removal.ts'
+import type { ReplicaTable } from './replica-table.ts'
+
+export interface ReplicaLifecycleDeps {
+  readonly engine: KvEngine
+  readonly logEngine: RaftLogEngine
+  readonly replicas: ReplicaTable
+  readonly snapshots: SnapshotManager
+  readonly applyLoop: ApplyLoop
+  readonly writer: LogWriter
+}
+
+export interface ReplicaLifecycleHost {
+  readonly storeId: StoreId
+  readonly isStopped: () => boolean
+  readonly addReplica: (loaded: LoadedReplica, meta: Peer, isRestored?: boolean) => Replica
+  /** Called when a replica has been stopped and must no longer be polled. */
+  readonly onRemoved: (replica: Replica) => void
+  readonly observers: RegionObservers
+  readonly onFailed: (error: Error) => void
+}
+
+/**
+ * Creates and destroys the replicas of a store.
+ *
+ * A store never decides on its own to destroy a replica. The Raft group does, through a log entry that removes the peer
+ * or merges the region. The store learns of it in one of these ways:
+ * - The replica applies the entry that removes its peer.
+ * - Another peer sends a tombstone message, or a message addressed to a newer peer on this store.
+ * - The replica has had no leader for a long time, and PD has a newer epoch of the region without the peer
+ *   (`StalePeerChecker`).
+ * - The merge target absorbs the region on this store, through the log or a snapshot.
+ * - Another peer reports that the region was merged, and the target will not be created on this store (`MergeDriver`).
+ */
+export class ReplicaLifecycle {
+  readonly #deps: ReplicaLifecycleDeps
+  readonly #host: ReplicaLifecycleHost
+  /** Regions whose split is being written to the engine. `mustDestroy`: the peer was removed in the meantime. */
+  readonly #splitting = new Map<RegionId, { mustDestroy: boolean }>()
+  /** The hard states that uninitialized replicas persisted before the store was opened. */
+  readonly #earlierHardStates = new Map<RegionId, HardState>()
+
+  constructor(deps: ReplicaLifecycleDeps, host: ReplicaLifecycleHost) {
+    this.#deps = deps
+    this.#host = host
+  }
+
+  /** Loads the replicas and tombstones at startup. @throws StateRecordError, RaftLogLostError */
+  async load(records: readonly RegionRecord[]): Promise<void> {
+    const { engine, logEngine, replicas } = this.#deps
+    const { storeId } = this.#host
+    const removed: Replica[] = []
+    for (const record of records) {
+      const { state, region, merge } = record
+      const meta = region.peers.find((peer) => peer.storeId === storeId)
+      if (state === 'tombstone') {
+        const restoredEpoch = await loadRestoredEpoch(engine, region.id)
+        replicas.markTombstone(meta, { region, restoredEpoch, mergedInto: merge?.target })
+        continue
+      }
+      const loaded = await loadReplica(engine, logEngine, record)
+      const replica = this.#host.addReplica(loaded, meta ?? removedPeerOf(loaded, storeId), true)
+      if (meta === undefined) removed.push(replica)
+    }
+    for (const id of logEngine.regions()) {
+      // Region 0 holds the identity of the store.
+      if (id === 0 || replicas.occupant(id) !== undefined) continue
+      this.#earlierHardStates.set(id, hardStateOf(await logEngine.get(id, raftStateKey)))
+      // A late split or message must not create an older peer: destroying that peer would erase the term and vote of this one.
+      const peerId = await logEngine.get(id, peerIdKey)
+      if (peerId !== undefined) replicas.markRemovedUpTo(id, decodePeerId(peerId) - 1)
+    }
+    // No replica may run before all are loaded: applying a merge or a split reads the others.
+    for (const replica of removed) this.destroy(replica)
+    for (const replica of replicas.values()) if (isSoleVoter(replica.region, replica.meta)) replica.campaign()
+  }
+
+  /**
+   * Decides whether a split that is being applied creates this store's replica of `created`. Messages may have run ahead of the split: the
+   * peer may be destroyed already, replaced by a newer one, or initialized by a snapshot. The split must not overwrite that state. Its
+   * data then belongs to no region, and the next snapshot of the range or the next start deletes it.
+   */
+  reserveSplit({ id, peers }: Region): boolean {
+    const { replicas } = this.#deps
+    const meta = peers.find(({ storeId }) => storeId === this.#host.storeId)
+    if (meta === undefined || replicas.isRemoved(id, meta)) return false
+    const existing = replicas.occupant(id)
+    if (
+      existing !== undefined &&
+      (replicas.isChanging(id) || existing.meta.id !== meta.id || existing.node.lastIndex > 0)
+    )
+      return false
+    this.#splitting.set(id, { mustDestroy: false })
+    return true
+  }
+
+  /**
+   * Creates an uninitialized replica for a message. A snapshot later provides its region and data. It may have voted
+   * before a restart, so its hard state is read first.
+   */
+  create(message: PeerMessage): void {
+    const { regionId, to } = message
+    const finish = (hardState: HardState) => {
+      // A split may have created the replica during the log engine read.
+      if (this.#host.isStopped() || this.#deps.replicas.occupant(regionId) !== undefined) return
+      if (this.#splitting.has(regionId)) return
+      // A peer with a term may have renewed a leader's lease just before a restart.
+      const replica = this.#host.addReplica(uninitializedReplica(regionId, hardState), to, hardState.term > 0)
+      replica.step(message)
+    }
+    const record = this.#deps.logEngine.get(regionId, raftStateKey)
+    if (isPromise(record))
+      this.#change(
+        regionId,
+        record.then((bytes) => finish(hardStateOf(bytes))),
+      )
+    else finish(hardStateOf(record))
+  }
+
+  /**
+   * Creates the replicas of the regions split off from `region`. Their data is already in the engine. `shouldCampaign`
+   * is true if this store leads `region`.
+   */
+  addSplit(region: Region, created: readonly Region[], shouldCampaign: boolean): void {
+    const replicas = created.map((each) => this.#addCreated(each))
+    this.#host.observers.notify((observer) => observer.onRegionChange?.({ type: 'split', region, created }))
+    // Replicas on other stores wait for an election timeout. Until then the old region's leader may still read these keys under its lease.
+    if (shouldCampaign) for (const replica of replicas) replica?.campaign()
+  }
+
+  /** Returns the new replica if it may campaign immediately. */
+  #addCreated(region: Region): Replica | undefined {
+    const reserved = this.#splitting.get(region.id)
+    if (reserved === undefined) return undefined
+    this.#splitting.delete(region.id)
+    const meta = region.peers.find(({ storeId }) => storeId === this.#host.storeId)!
+    // A message from a faster store may already have created the replica, and it may have voted.
+    const existing = this.#deps.replicas.occupant(region.id)
+    const hardState = existing?.hardState ?? this.#earlierHardStates.get(region.id)
+    existing?.stop(new RegionNotFoundError(region.id), 'replica-gone')
+    if (existing !== undefined) this.#host.onRemoved(existing)
+    // It may also have renewed the lease of a leader that its successor does not know.
+    const mayHaveRenewedLease = (existing?.node.leader ?? 0) !== 0 || this.#earlierHardStates.has(region.id)
+    const replica = this.#host.addReplica(replicaFromSplit(region, hardState), meta, mayHaveRenewedLease)
+    if (!reserved.mustDestroy) return mayHaveRenewedLease ? undefined : replica
+    this.destroy(replica)
+    return undefined
+  }
+
+  /** Removes a replica and its data. */
+  destroy(replica: Replica): void {
+    const { regionId, meta } = replica
+    const reserved = this.#splitting.get(regionId)
+    if (reserved !== undefined) {
+      reserved.mustDestroy = true
+      return
+    }
+    // The merge target already owns the data, and `finishMerge` is about to remove this replica.
+    if (replica.applying.isMerged) return
+    this.#stop(replica)
+    const remove = async () => {
+      // Writes in flight must not reach the engines after the tombstone.
+      if (replica.isRestoring) await this.#deps.snapshots.drained()
+      await this.#drained(replica)
+      const { region } = replica.applying.state
+      const isMember = region.peers.some(({ id }) => id === meta.id)
+      const tombstoneRegion = isMember ? region : { ...region, peers: [...region.peers, meta] }
+      await destroyReplica(this.#deps, tombstoneRegion, replica.isInitialized)
+      this.#deps.replicas.markTombstone(meta, {
+        region: tombstoneRegion,
+        restoredEpoch: replica.restoredEpoch,
+        mergedInto: undefined,
+      })
+    }
+    this.#change(regionId, remove())
+  }
+
+  /** See `RaftStore.removeIfStale`. */
+  destroyIfStale(region: Region): void {
+    const replica = this.#deps.replicas.get(region.id)
+    if (replica === undefined) return
+    const isMember = region.peers.some(({ id }) => id === replica.meta.id)
+    if (!isMember && region.epoch.confVer > replica.region.epoch.confVer) this.destroy(replica)
+  }
+
+  /** The local replica of a merge source. */
+  mergeCandidate(regionId: RegionId): MergeCandidate | undefined {
+    const replica = this.#deps.replicas.get(regionId)
+    const entries: MergeCandidate['entries'] = (from, to) => replica!.log.entries(from, to, Number.POSITIVE_INFINITY)
+    return replica && { target: replica.applying, entries }
+  }
+
+  /** Removes the replica of a merge source. In the engine the source is already part of `into`. */
+  finishMerge({ source, caughtUp }: ApplyEffect & { readonly type: 'commit-merge' }, into: Region): void {
+    const { observers } = this.#host
+    for (const entry of caughtUp) {
+      const { effect, after } = entry
+      if (observers.observesWrites) observers.applied(entry)
+      if (effect?.type === 'split') this.addSplit(after.region, effect.created, false)
+      if (effect?.type === 'commit-merge') this.finishMerge(effect, after.region)
+    }
+    const replica = this.#deps.replicas.occupant(source.id)
+    assert(replica !== undefined, 'a merge source exists until the merge is finished')
+    this.#removeMerged(replica, source, into)
+    observers.notify((observer) => observer.onRegionChange?.({ type: 'merge', region: into, source }))
+    const clean = async () => {
+      // Writes in flight must not reach the log engine after the log is cleaned.
+      await this.#deps.writer.drained(source.id)
+      await this.#deps.logEngine.write([{ type: 'clean', regionId: source.id }], { sync: true })
+    }
+    this.#change(source.id, clean())
+  }
+
+  /**
+   * Replaces the replica's data with a snapshot. Also removes replicas in the snapshot's range whose regions were
+   * merged on other stores.
+   */
+  restore(replica: Replica, work: ReplicaReady & { readonly snapshot: Snapshot }): void {
+    const { replicas, snapshots, writer } = this.#deps
+    const overlaps = snapshots.overlapsOf(work.snapshot)
+    const removals = overlaps.blockers.map(({ regionId }) => replicas.changeOf(regionId))
+    const replaced = overlaps.replaced.map((source) => {
+      const { region, knownMergedInto: mergedInto } = source
+      assert(mergedInto !== undefined, 'a snapshot replaces only replicas that are known to be merged')
+      this.#removeMerged(source, region, mergedInto)
+      return { region, mergedInto }
+    })
+    const done = snapshots.apply(replica, work, {
+      replaced,
+      ready: async () => {
+        await Promise.all(removals)
+        if (replaced.length > 0) await Promise.all([replica, ...overlaps.replaced].map((each) => this.#drained(each)))
+      },
+      onCorrupted: (stored) => this.#reopenWithoutData(replica, stored),
+      onRestored: () => {
+        replicas.invalidateOrder()
+        if (replica.stopped !== undefined) return
+        const { region } = replica
+        this.#host.observers.notify((observer) => observer.onRegionChange?.({ type: 'snapshot', region }))
+        const durable = () => replica.durable(work.number)
+        if (work.changes.length === 0) return durable()
+        writer.add(work.changes, durable)
+        writer.flush()
+      },
+    })
+    for (const { region } of replaced) this.#change(region.id, done)
+  }
+
+  /**
+   * Replaces a replica with what a restart would load. That drops its unsent responses, which acknowledge the corrupt
+   * snapshot.
+   */
+  #reopenWithoutData(replica: Replica, { region, position, hardState }: IncomingSnapshot): void {
+    if (this.#host.isStopped()) return
+    if (replica.stopped !== undefined) {
+      // It is being destroyed, and its tombstone has to match the records of the snapshot.
+      replica.restored(region, position)
+      this.#deps.replicas.invalidateOrder()
+      return
+    }
+    this.#stop(replica)
+    const loaded = {
+      region,
+      progress: { applied: position, truncated: position },
+      restoredEpoch: region.epoch,
+      needsSnapshot: true,
+      hardState: { ...hardState, commit: position.index },
+      entries: [],
+    }
+    this.#host.addReplica(loaded, replica.meta, true).knownMergedInto = replica.knownMergedInto
+  }
+
+  /** Resolves when no write of a stopped replica is in flight. */
+  async #drained({ applying, regionId }: Replica): Promise<void> {
+    await this.#deps.applyLoop.drained(applying)
+    await this.#deps.writer.drained(regionId)
+  }
+
+  #stop(replica: Replica): void {
+    replica.stop(new RegionNotFoundError(replica.regionId), 'replica-gone')
+    this.#host.onRemoved(replica)
+    this.#deps.snapshots.forget(replica.regionId)
+  }
+
+  /** Removes a replica whose region was merged into `mergedInto`. `region` is its last known state. */
+  #removeMerged(replica: Replica, region: Region, mergedInto: Region): void {
+    const { restoredEpoch, meta } = replica
+    this.#stop(replica)
+    this.#deps.replicas.markTombstone(meta, { region, restoredEpoch, mergedInto })
+  }
+
+  #change(regionId: RegionId, run: Promise<void>): void {
+    this.#deps.replicas.change(
+      regionId,
+      run.catch((error: Error) => this.#host.onFailed(error)),
+    )
+  }
+}

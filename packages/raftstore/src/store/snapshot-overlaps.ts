@@ -1,0 +1,49 @@
+import type { Region, RegionId } from '@stratakv/core'
+import type { Replica } from '../replica/replica.ts'
+import type { SnapshotOverlaps } from '../snapshot/snapshot-manager.ts'
+import { isNewerEpoch } from './merge-driver.ts'
+import type { ReplicaTable } from './replica-table.ts'
+
+/**
+ * The local replicas of other regions that a snapshot of `region` overlaps. Two regions must never cover the same key
+ * on a store, so the snapshot is rejected while there is a blocker. It replaces a replica only if another store has
+ * reported that the replica's region was merged.
+ *
+ * A region that is merging into `region` is also a blocker, because the merge may be among the entries that the
+ * snapshot skips.
+ */
+export function findSnapshotOverlaps(region: Region, replicas: ReplicaTable): SnapshotOverlaps {
+  const merging = [...replicas.occupants()].filter(({ merging: merge, knownMergedInto, regionId }) => {
+    if (regionId === region.id) return false
+    if (knownMergedInto?.id === region.id) return true
+    return merge?.target.id === region.id && isNewerEpoch(region.epoch, merge.target.epoch)
+  })
+  return classify(region.id, [...new Set([...replicas.overlapping(region), ...merging])], replicas)
+}
+
+/**
+ * A replica that overlaps `region` and so prevents creating a replica of it; `undefined` if there is none. Replicas
+ * that the new replica's snapshot will replace do not count, because the snapshot cannot arrive before the new replica
+ * exists.
+ */
+export function findCreationBlocker(
+  region: Pick<Region, 'id' | 'startKey' | 'endKey'>,
+  replicas: ReplicaTable,
+): Replica | undefined {
+  return classify(region.id, replicas.overlapping(region), replicas).blockers[0]
+}
+
+function classify(regionId: RegionId, overlapping: readonly Replica[], replicas: ReplicaTable): SnapshotOverlaps {
+  const isReplaceable = ({ stopped, knownMergedInto: target }: Replica) => {
+    // A replica that is being removed will delete its range, and must do so before the snapshot writes there.
+    if (stopped !== undefined || target === undefined) return false
+    if (target.id === regionId) return true
+    // The local replica of the target may still absorb the region by applying the merge.
+    const replica = replicas.occupant(target.id)
+    return replica === undefined || (overlapping.includes(replica) && replica.knownMergedInto !== undefined)
+  }
+  return {
+    blockers: overlapping.filter((replica) => !isReplaceable(replica)),
+    replaced: overlapping.filter(isReplaceable),
+  }
+}

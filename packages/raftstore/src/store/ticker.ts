@@ -1,0 +1,77 @@
+import type { Clock, Instant, RegionId, Timer } from '@stratakv/core'
+import type { MergeDriver } from './merge-driver.ts'
+import type { RaftPoller } from './raft-poller.ts'
+import type { RaftStoreOptions } from './raft-store-options.ts'
+import type { ReplicaTable } from './replica-table.ts'
+import { TickSlots } from './tick-slots.ts'
+
+export interface TickerDeps {
+  readonly clock: Clock
+  readonly replicas: ReplicaTable
+  readonly poller: RaftPoller
+  readonly merges: MergeDriver
+  readonly isStopped: () => boolean
+}
+
+/** Drives a store's periodic work: Raft ticks, log GC and merge checks. */
+export class Ticker {
+  readonly #deps: TickerDeps
+  readonly #options: RaftStoreOptions
+  readonly #slots: TickSlots
+  #logGcDue: Instant
+  #mergeCheckDue: Instant
+  #timer: Timer | undefined
+  #isClosed = false
+
+  constructor(deps: TickerDeps, options: RaftStoreOptions) {
+    this.#deps = deps
+    this.#options = options
+    const now = deps.clock.now()
+    this.#slots = new TickSlots(options.baseTickMs, now)
+    this.#logGcDue = now + options.logGc.intervalMs
+    this.#mergeCheckDue = now + options.merge.checkIntervalMs
+  }
+
+  start(): void {
+    const { clock, isStopped, poller } = this.#deps
+    // Round up: a timer for a sub-millisecond remainder would fire again without time advancing.
+    const waitMs = Math.max(0, Math.ceil(this.#slots.dueAt - clock.now()))
+    this.#timer = clock.after(waitMs, () => {
+      if (!isStopped()) poller.tick()
+    })
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#timer?.cancel()
+  }
+
+  /**
+   * Takes the ticks that are due, at the start of a poll round. A round can be late, and the next interval counts from
+   * it.
+   * @returns as {@link TickSlots.take}
+   */
+  take(): ((id: RegionId) => boolean) | undefined {
+    const { clock, replicas } = this.#deps
+    const now = clock.now()
+    const isDue = this.#slots.take(now)
+    this.#slots.spread(replicas.size, now)
+    if (!this.#isClosed) this.start()
+    // A timer can be a little early.
+    if (isDue !== undefined) this.#checkReplicas(now)
+    return isDue
+  }
+
+  #checkReplicas(now: Instant): void {
+    const { replicas, merges } = this.#deps
+    const { logGc, merge } = this.#options
+    if (now >= this.#logGcDue) {
+      this.#logGcDue = now + logGc.intervalMs
+      for (const replica of replicas.values()) if (!replica.isHibernating) replica.gcLog(logGc)
+    }
+    if (now >= this.#mergeCheckDue) {
+      this.#mergeCheckDue = now + merge.checkIntervalMs
+      for (const replica of replicas.values()) merges.check(replica)
+    }
+  }
+}

@@ -1,0 +1,423 @@
+import {
+  type Clock,
+  checkArgument,
+  compareBytes,
+  equalBytes,
+  is,
+  KeyNotInRegionError,
+  keyInRange,
+  type PeerChange,
+  type PeerId,
+  type PlacementDriver,
+  type Region,
+  RegionError,
+  type RegionHeartbeat,
+  type RegionHeartbeats,
+  type RegionId,
+  RegionNotFoundError,
+  type RegionOperator,
+  type RegionOperatorStep,
+  ServerIsBusyError,
+  StoreStoppedError,
+  sleep,
+  type Timer,
+} from '@stratakv/core'
+import { changePeers, PeerChangeError } from '../apply/change-peers.ts'
+import { MergeError } from '../apply/merge-region.ts'
+import { SplitError, splitRegion } from '../apply/split-region.ts'
+import type { PeerConfChange } from '../command/region-command.ts'
+import { isMajority, isSoleVoter } from '../region-voters.ts'
+import type { Replica } from '../replica/replica.ts'
+import { isTransferReady } from '../store/leader-eviction.ts'
+import { type RaftStore, raftStoreCheck } from '../store/raft-store.ts'
+import { RegionStats } from './region-stats.ts'
+import {
+  estimateSizeBytes,
+  middleKey,
+  type SplitCheckOptions,
+  scanForSplit,
+  splitCheckOptionsCheck,
+} from './split-checker.ts'
+import { StalePeerChecker, type StalePeerCheckerOptions, stalePeerCheckerOptionsCheck } from './stale-peer-checker.ts'
+
+export interface PdWorkerDeps {
+  readonly store: RaftStore
+  readonly placementDriver: PlacementDriver
+  readonly clock: Clock
+  /** Called when a heartbeat, an operator step or a split fails. The next heartbeat, operator or check retries it. */
+  readonly onError?: (error: Error, regionId: RegionId | undefined) => void
+}
+
+export interface PdWorkerOptions {
+  /** `raftstore.pd-heartbeat-tick-interval`. */
+  readonly heartbeatIntervalMs: number
+  /** `raftstore.max-peer-down-duration`. */
+  readonly maxPeerDownMs: number
+  /** `raftstore.split-region-check-tick-interval`. */
+  readonly splitCheckIntervalMs: number
+  /**
+   * `raftstore.region-split-check-diff`: a region is not checked again until this many bytes have been written to it.
+   */
+  readonly splitCheckDiffBytes: number
+  readonly split: SplitCheckOptions
+  readonly stalePeers: StalePeerCheckerOptions
+}
+
+/**
+ * Region heartbeats are spread over the interval in slices. These bound the number of slices and the regions per slice.
+ */
+const maxHeartbeatSlices = 100
+const minHeartbeatSlice = 50
+/** A new PD leader receives the heartbeats of all regions within this time, instead of a full heartbeat interval. */
+const reconnectHeartbeatMs = 1000
+/** Maximum time to wait for a peer to catch up. PD resends an operator step after two seconds. */
+const maxCatchUpMs = 1500
+const catchUpPollIntervalMs = 10
+/** A voter counts for the quorum after a conf change if it has responded within this time. */
+const responsiveWindowMs = 5000
+
+const pdWorkerDepsCheck = is.object<PdWorkerDeps>({
+  store: raftStoreCheck,
+  placementDriver: is.implementing('PlacementDriver', 'openRegionHeartbeats'),
+  clock: is.clock,
+  onError: is.optional(is.function),
+})
+const pdWorkerOptionsCheck = is.object<PdWorkerOptions>({
+  heartbeatIntervalMs: is.nonNegative,
+  maxPeerDownMs: is.nonNegative,
+  splitCheckIntervalMs: is.nonNegative,
+  splitCheckDiffBytes: is.nonNegative,
+  split: splitCheckOptionsCheck,
+  stalePeers: stalePeerCheckerOptionsCheck,
+})
+
+/**
+ * Talks to PD on behalf of the regions that this store leads. It sends region heartbeats periodically and after every
+ * change, executes operator steps, and splits regions that have grown too large.
+ */
+export class PdWorker {
+  readonly #deps: PdWorkerDeps
+  readonly #options: PdWorkerOptions
+  readonly #heartbeats: RegionHeartbeats
+  readonly #unobserve: () => void
+  readonly #stats = new RegionStats()
+  /** Regions with a heartbeat due in the next microtask. */
+  readonly #changed = new Set<RegionId>()
+  /** Splits in flight, each with a function that ends its wait for PD. */
+  readonly #splitting = new Map<RegionId, () => void>()
+  readonly #stalePeers: StalePeerChecker
+  #heartbeatTimer: Timer | undefined
+  #splitTimer: Timer | undefined
+  #isFlushDue = false
+  #isClosed = false
+  #splitCheck: Promise<void> = Promise.resolve()
+
+  constructor(deps: PdWorkerDeps, options: PdWorkerOptions) {
+    checkArgument('deps', deps, pdWorkerDepsCheck)
+    checkArgument('options', options, pdWorkerOptionsCheck)
+    this.#deps = deps
+    this.#options = options
+    const { store, placementDriver } = deps
+    this.#heartbeats = placementDriver.openRegionHeartbeats(
+      store.storeId,
+      (operator) => this.#onOperator(operator),
+      () => this.#scheduleHeartbeats(reconnectHeartbeatMs),
+    )
+    this.#unobserve = store.observe({
+      onBecomeLeader: (region) => this.#onBecomeLeader(region),
+      onRegionChange: ({ region }) => this.#scheduleReport(region),
+    })
+    this.#stalePeers = new StalePeerChecker(
+      { ...deps, onError: (error, regionId) => this.#reportError(error, regionId) },
+      options.stalePeers,
+    )
+    this.#scheduleHeartbeats()
+    this.#scheduleSplitCheck()
+  }
+
+  /** Sends a heartbeat for every region that this store leads. Resolves when each has been delivered or has failed. */
+  async reportAll(): Promise<void> {
+    // These would be reported twice.
+    this.#changed.clear()
+    await Promise.all([...this.#deps.store.replicas.values()].map((replica) => this.#report(replica)))
+  }
+
+  /** Stops heartbeats, operator steps and checks. Resolves when the running split check has finished. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    this.#unobserve()
+    this.#heartbeats.close()
+    this.#heartbeatTimer?.cancel()
+    this.#splitTimer?.cancel()
+    this.#stalePeers.close()
+    for (const cancel of this.#splitting.values()) cancel()
+    await this.#splitCheck
+  }
+
+  // Heartbeats.
+
+  /** Reports all regions within `roundMs`, and then once per interval. Replaces the round in progress. */
+  #scheduleHeartbeats(roundMs = this.#options.heartbeatIntervalMs): void {
+    this.#heartbeatTimer?.cancel()
+    if (this.#isClosed) return
+    const { replicas } = this.#deps.store
+    const ids = [...replicas.values()].map(({ regionId }) => regionId)
+    // Report a few regions at a time, so that the event loop is not blocked.
+    const sliceCount = Math.min(maxHeartbeatSlices, Math.max(1, Math.ceil(ids.length / minHeartbeatSlice)))
+    const reportSlice = (slice: number): void => {
+      this.#heartbeatTimer = this.#deps.clock.after(roundMs / sliceCount, () => {
+        for (let at = slice; at < ids.length; at += sliceCount) {
+          const replica = replicas.get(ids[at]!)
+          if (replica !== undefined) void this.#report(replica)
+        }
+        if (slice + 1 < sliceCount) reportSlice(slice + 1)
+        else this.#scheduleHeartbeats()
+      })
+    }
+    reportSlice(0)
+  }
+
+  #onBecomeLeader(region: Region): void {
+    const replica = this.#deps.store.replicas.get(region.id)
+    if (replica !== undefined) this.#stats.onBecomeLeader(replica)
+    this.#scheduleReport(region)
+  }
+
+  #scheduleReport({ id }: Region): void {
+    this.#changed.add(id)
+    if (this.#isFlushDue) return
+    this.#isFlushDue = true
+    queueMicrotask(() => {
+      this.#isFlushDue = false
+      for (const regionId of this.#changed) {
+        const replica = this.#deps.store.replicas.get(regionId)
+        if (replica !== undefined) void this.#report(replica)
+      }
+      this.#changed.clear()
+    })
+  }
+
+  /** Sends a region heartbeat if the replica is the leader. Never rejects, because most callers do not await it. */
+  async #report(replica: Replica): Promise<void> {
+    if (!replica.isLeader || this.#isClosed) return
+    try {
+      await this.#heartbeats.report(this.#buildHeartbeat(replica))
+    } catch (error) {
+      this.#reportError(error as Error, replica.regionId)
+    }
+  }
+
+  #buildHeartbeat(replica: Replica): RegionHeartbeat {
+    const { region, pendingPeers } = replica
+    const downPeers = replica.downPeers(this.#options.maxPeerDownMs)
+    // PD advances an operator only when all peers are healthy, and regular heartbeats are a minute apart, so report a
+    // recovery immediately.
+    replica.members.watch([...pendingPeers, ...downPeers.map(({ peer }) => peer)], () => this.#scheduleReport(region))
+    return {
+      region,
+      leader: replica.meta,
+      term: replica.term,
+      ...this.#stats.take(replica, Math.floor(this.#deps.clock.unixMs() / 1000)),
+      downPeers,
+      pendingPeers,
+    }
+  }
+
+  #reportError(error: Error, regionId: RegionId | undefined): void {
+    // These errors are expected: the leader has moved, the region is busy, or PD resent a step that is already done.
+    const isExpected =
+      error instanceof RegionError ||
+      error instanceof PeerChangeError ||
+      error instanceof SplitError ||
+      error instanceof MergeError
+    if (!this.#isClosed && !isExpected) this.#deps.onError?.(error, regionId)
+  }
+
+  // Operator steps.
+
+  #onOperator({ regionId, epoch, targetPeer, step }: RegionOperator): void {
+    const replica = this.#deps.store.replicas.get(regionId)
+    if (this.#isClosed || replica === undefined || !replica.isLeader || replica.meta.id !== targetPeer.id) return
+    const { region } = replica
+    if (epoch.version !== region.epoch.version || epoch.confVer !== region.epoch.confVer) return
+    this.#executeStep(replica, step).catch((error: Error) => this.#reportError(error, regionId))
+  }
+
+  async #executeStep(replica: Replica, order: RegionOperatorStep): Promise<void> {
+    const { region } = replica
+    switch (order.type) {
+      case 'change-peer':
+        return this.#changePeers(replica, [toConfChange(order.change)])
+      case 'change-peers':
+        return this.#changePeers(replica, order.changes.map(toConfChange))
+      case 'transfer-leader':
+        return this.#transferLeader(replica, order.peer.id)
+      case 'split': {
+        const keys = order.policy === 'use-keys' ? order.keys : await this.#halfSplitKeys(region)
+        await this.#split(replica, replica.region, keys)
+        return
+      }
+      case 'merge':
+        return this.#deps.store.mergeInto(region.id, order.target)
+    }
+  }
+
+  /** Proposes a conf change unless it would make the region unavailable. PD learns of a failed store later than the leader does. */
+  async #changePeers(replica: Replica, changes: readonly PeerConfChange[]): Promise<void> {
+    const { clock } = this.#deps
+    const { region, meta, members } = replica
+    const after = changePeers(region, changes)
+    if (!after.peers.some(({ id, role }) => id === meta.id && role !== 'learner')) {
+      throw new PeerChangeError(region, `peer ${meta.id} is the leader; transfer the leadership first`)
+    }
+    const startedAt = clock.now()
+    // A sole voter may add a second one directly, which cannot respond before it exists.
+    const isExempt = (id: PeerId) => isSoleVoter(region, meta) && !region.peers.some((peer) => peer.id === id)
+    const hasQuorum = () =>
+      isMajority(after, ({ id }) => isExempt(id) || members.isHealthy(id, startedAt - responsiveWindowMs))
+    if (!hasQuorum()) for (const { id } of members.others) replica.hibernation.wakeUpPeer(id)
+    while (!hasQuorum()) {
+      if (this.#isClosed || clock.now() >= startedAt + maxCatchUpMs) {
+        throw new PeerChangeError(region, 'the responsive voters would not be a quorum after the change')
+      }
+      await sleep(clock, catchUpPollIntervalMs)
+    }
+    return replica.propose({ epoch: region.epoch, body: { type: 'change-peers', changes } })
+  }
+
+  /**
+   * Transfers leadership once the target has caught up. Returns without a transfer on timeout; PD then resends the
+   * step.
+   */
+  async #transferLeader(replica: Replica, to: PeerId): Promise<void> {
+    const { clock } = this.#deps
+    const deadline = clock.now() + maxCatchUpMs
+    // The leader may not know that the target is back, because the region is hibernating or a message was lost.
+    if (!isTransferReady(replica, to)) replica.hibernation.wakeUpPeer(to)
+    while (!isTransferReady(replica, to)) {
+      if (this.#isClosed || !replica.isLeader || clock.now() >= deadline) return
+      await sleep(clock, catchUpPollIntervalMs)
+    }
+    return replica.transferLeader(to)
+  }
+
+  async #halfSplitKeys(region: Region): Promise<readonly Uint8Array[]> {
+    const snapshot = this.#deps.store.engine.snapshot()
+    try {
+      const key = await middleKey(snapshot, region, () => this.#yieldToEventLoop())
+      return key === undefined ? [] : [key]
+    } finally {
+      snapshot.release()
+    }
+  }
+
+  /**
+   * Splits a region that this store leads. `region` is the caller's view of it, and `keys` are split keys in any order.
+   * Returns the resulting regions in key order.
+   * @throws RegionError if nothing was split; WriteOutcomeUnknownError; errors from PD
+   */
+  async split(region: Region, keys: readonly Uint8Array[]): Promise<readonly Region[]> {
+    const replica = this.#deps.store.replicas.get(region.id)
+    if (replica === undefined) throw new RegionNotFoundError(region.id)
+    for (const key of keys) {
+      const isInside = keyInRange(key, region.startKey, region.endKey) && !equalBytes(key, region.startKey)
+      if (!isInside) throw new KeyNotInRegionError(key, region)
+    }
+    if (this.#splitting.has(region.id)) throw new ServerIsBusyError(`region ${region.id} is being split`)
+    const ascending = [...keys].sort(compareBytes)
+    return this.#split(
+      replica,
+      region,
+      ascending.filter((key, at) => at === 0 || !equalBytes(key, ascending[at - 1]!)),
+    )
+  }
+
+  async #split(replica: Replica, region: Region, keys: readonly Uint8Array[]): Promise<readonly Region[]> {
+    if (keys.length === 0 || this.#splitting.has(region.id)) return [region]
+    const { store, placementDriver } = this.#deps
+    if (this.#isClosed) throw new StoreStoppedError(store.storeId)
+    // Closing must not wait for PD, which may be unreachable.
+    const closed = new Promise<never>((_, reject) => {
+      this.#splitting.set(region.id, () => reject(new StoreStoppedError(store.storeId)))
+    })
+    try {
+      const ids = await Promise.race([placementDriver.askSplit(region, keys.length), closed])
+      const parts = keys.map((splitKey, at) => ({ splitKey, ...ids[at]! }))
+      await replica.propose({ epoch: region.epoch, body: { type: 'split', parts, rightDerive: true } })
+      const { created, derived } = splitRegion(region, parts, true)
+      return [...created, derived]
+    } finally {
+      this.#splitting.delete(region.id)
+    }
+  }
+
+  // Split check.
+
+  #scheduleSplitCheck(): void {
+    this.#splitTimer = this.#deps.clock.after(this.#options.splitCheckIntervalMs, () => {
+      this.#splitCheck = this.#checkSizes().then(() => {
+        if (!this.#isClosed) this.#scheduleSplitCheck()
+      })
+    })
+  }
+
+  async #checkSizes(): Promise<void> {
+    for (const replica of [...this.#deps.store.replicas.values()]) {
+      if (this.#isClosed || !replica.isLeader) continue
+      const grownBytes = this.#stats.grownBytes(replica)
+      // A previous leader would have split an oversized region, so only writes since the replica was opened count.
+      const hasGrown = (grownBytes ?? replica.bytesWritten) >= this.#options.splitCheckDiffBytes
+      if (grownBytes !== undefined && !hasGrown) continue
+      try {
+        if (hasGrown || (await this.#estimateSize(replica)) >= this.#options.split.maxBytes)
+          await this.#checkSize(replica)
+      } catch (error) {
+        this.#reportError(error as Error, replica.regionId)
+      }
+    }
+  }
+
+  /**
+   * Estimates a region's size without reading its data. Soon after a restart a store leads thousands of regions, and
+   * scanning them all would take hours.
+   */
+  async #estimateSize(replica: Replica): Promise<number> {
+    const { region, bytesWritten } = replica
+    const sizeBytes = await estimateSizeBytes(this.#deps.store.engine, region)
+    if (replica.region.epoch.version !== region.epoch.version) return 0
+    this.#stats.recordSize(replica, { sizeBytes, keyCount: 0 }, bytesWritten)
+    return sizeBytes
+  }
+
+  async #checkSize(replica: Replica): Promise<void> {
+    const { store } = this.#deps
+    const atBytesWritten = replica.bytesWritten
+    const snapshot = store.engine.snapshot()
+    try {
+      const { region } = replica
+      const scan = await scanForSplit(snapshot, region, this.#options.split, () => this.#yieldToEventLoop())
+      // A region that was split or merged during the scan has to be measured again.
+      if (replica.region.epoch.version !== region.epoch.version) return
+      this.#stats.recordSize(replica, scan, atBytesWritten)
+      if (scan.splitKeys.length > 0 && replica.isLeader) await this.#split(replica, region, scan.splitKeys)
+    } finally {
+      snapshot.release()
+    }
+  }
+
+  /** Lets other work on the event loop run. */
+  #yieldToEventLoop(): Promise<void> {
+    return new Promise((resolve) => this.#deps.clock.after(0, resolve))
+  }
+}
+
+function toConfChange({ type, peer }: PeerChange): PeerConfChange {
+  switch (type) {
+    case 'add-voter':
+      return { type: 'add-node', peer: { ...peer, role: 'voter' } }
+    case 'add-learner':
+      return { type: 'add-learner-node', peer: { ...peer, role: 'learner' } }
+    case 'remove':
+      return { type: 'remove-node', peer }
+  }
+}

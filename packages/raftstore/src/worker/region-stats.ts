@@ -1,0 +1,108 @@
+import type { Region, RegionEpoch, RegionHeartbeat } from '@stratakv/core'
+
+/** The part of a replica that {@link RegionStats} reads. */
+export interface RegionStatsSource {
+  readonly region: Region
+  /** Bytes written since the replica was opened. */
+  readonly bytesWritten: number
+  readonly keysWritten: number
+  /** Bytes read on this store since the replica was opened. */
+  readonly bytesRead: number
+  readonly keysRead: number
+  /** Changes when a Raft snapshot replaces the replica's data. */
+  readonly restoredEpoch: RegionEpoch | undefined
+}
+
+export interface MeasuredSize {
+  readonly sizeBytes: number
+  /** 0 means unknown. */
+  readonly keyCount: number
+}
+
+interface Measurement extends MeasuredSize {
+  /** The replica's `bytesWritten` when the measurement started. */
+  readonly atBytesWritten: number
+  readonly regionVersion: number
+  readonly restoredEpoch: RegionEpoch | undefined
+}
+
+interface Interval {
+  readonly startUnixSeconds: number
+  readonly bytesWritten: number
+  readonly keysWritten: number
+  readonly bytesRead: number
+  readonly keysRead: number
+}
+
+type ReportedStats = Pick<
+  RegionHeartbeat,
+  | 'bytesWritten'
+  | 'keysWritten'
+  | 'bytesRead'
+  | 'keysRead'
+  | 'intervalStart'
+  | 'intervalEnd'
+  | 'approximateSizeBytes'
+  | 'approximateKeyCount'
+>
+
+/**
+ * Tracks region sizes and read and write flow for region heartbeats. It does no I/O.
+ *
+ * Stats are keyed by replica, not by region id, so a replica that is removed and added again starts from zero.
+ */
+export class RegionStats {
+  readonly #recordSize = new WeakMap<RegionStatsSource, Measurement>()
+  readonly #intervals = new WeakMap<RegionStatsSource, Interval>()
+
+  /** @param atBytesWritten the replica's `bytesWritten` when the measurement started */
+  recordSize(replica: RegionStatsSource, { sizeBytes, keyCount }: MeasuredSize, atBytesWritten: number): void {
+    const { region, restoredEpoch } = replica
+    const regionVersion = region.epoch.version
+    this.#recordSize.set(replica, { sizeBytes, keyCount, atBytesWritten, regionVersion, restoredEpoch })
+  }
+
+  /** Bytes written since the size was measured; `undefined` when the size has to be measured first. */
+  grownBytes(replica: RegionStatsSource): number | undefined {
+    const measurement = this.#measurementOf(replica)
+    return measurement && replica.bytesWritten - measurement.atBytesWritten
+  }
+
+  /** Restarts the interval, because the previous leader has already reported what the replica wrote as a follower. */
+  onBecomeLeader(replica: RegionStatsSource): void {
+    this.#intervals.delete(replica)
+  }
+
+  /**
+   * Returns the stats since the last call. The first call only starts an interval. The stats of a lost heartbeat are
+   * not resent.
+   */
+  take(replica: RegionStatsSource, nowUnixSeconds: number): ReportedStats {
+    const { bytesWritten, keysWritten, bytesRead, keysRead } = replica
+    const now = { startUnixSeconds: nowUnixSeconds, bytesWritten, keysWritten, bytesRead, keysRead }
+    const last = this.#intervals.get(replica) ?? now
+    this.#intervals.set(replica, now)
+    const measurement = this.#measurementOf(replica)
+    return {
+      bytesWritten: bytesWritten - last.bytesWritten,
+      keysWritten: keysWritten - last.keysWritten,
+      bytesRead: bytesRead - last.bytesRead,
+      keysRead: keysRead - last.keysRead,
+      intervalStart: last.startUnixSeconds,
+      intervalEnd: nowUnixSeconds,
+      // Zero means unknown and makes PD keep the previous size, so an empty region reports one byte.
+      approximateSizeBytes: measurement
+        ? Math.max(1, measurement.sizeBytes + bytesWritten - measurement.atBytesWritten)
+        : 0,
+      approximateKeyCount: measurement?.keyCount ?? 0,
+    }
+  }
+
+  /** A split, a merge or a snapshot invalidates the measurement, because `bytesWritten` does not reflect them. */
+  #measurementOf(replica: RegionStatsSource): Measurement | undefined {
+    const measurement = this.#recordSize.get(replica)
+    const isCurrent =
+      measurement?.regionVersion === replica.region.epoch.version && measurement.restoredEpoch === replica.restoredEpoch
+    return isCurrent ? measurement : undefined
+  }
+}

@@ -1,0 +1,154 @@
+import { compareBytes, type EngineReader, is, type KvEngine, type Region } from '@stratakv/core'
+import { dataEndKey, dataKey, logicalKey } from '../keys.ts'
+import { snapshotFamilies } from '../snapshot/snapshot-format.ts'
+
+export interface SplitCheckOptions {
+  /** `coprocessor.region-split-size`: target size of the regions that a split produces. */
+  readonly splitBytes: number
+  /**
+   * `coprocessor.region-max-size`: smaller regions are not split. The last region of a split may also be this large.
+   */
+  readonly maxBytes: number
+  /** `coprocessor.region-split-keys` and `region-max-keys`: the same two limits, as numbers of keys. */
+  readonly splitKeys: number
+  readonly maxKeys: number
+  /** `coprocessor.batch-split-limit`: maximum number of split keys in one split. */
+  readonly maxSplitKeyCount: number
+}
+
+export interface SplitCheckResult {
+  readonly sizeBytes: number
+  readonly keyCount: number
+  /** Split keys in ascending order; empty if the region is within the limits. */
+  readonly splitKeys: readonly Uint8Array[]
+}
+
+interface SplitPoint {
+  readonly key: Uint8Array
+  /** Size of the data before `key`. */
+  readonly sizeBytes: number
+  readonly keyCount: number
+}
+
+/** The scan yields after this many entries, so that a large region does not block the event loop. */
+const entriesPerYield = 2_000
+
+/**
+ * Scans a region and picks its split keys. The largest column family determines the keys, but all families count
+ * towards the region's size. `yieldToEventLoop` is awaited periodically. (TiKV
+ * components/raftstore/src/coprocessor/split_check/size.rs, keys.rs.)
+ */
+export async function scanForSplit(
+  engine: EngineReader,
+  { startKey, endKey }: Region,
+  options: SplitCheckOptions,
+  yieldToEventLoop: () => Promise<void>,
+): Promise<SplitCheckResult> {
+  let sizeBytes = 0
+  let keyCount = 0
+  let largest:
+    | { readonly points: readonly SplitPoint[]; readonly sizeBytes: number; readonly keyCount: number }
+    | undefined
+  for (const cf of snapshotFamilies) {
+    const cursor = engine.iterate(cf, { lowerBound: dataKey(startKey), upperBound: dataEndKey(endKey) })
+    const points: SplitPoint[] = []
+    let familyBytes = 0
+    let familyKeys = 0
+    try {
+      for (let found = await cursor.seekToFirst(); found; found = await cursor.next()) {
+        const last = points.at(-1)
+        const isFull =
+          familyBytes - (last?.sizeBytes ?? 0) >= options.splitBytes ||
+          familyKeys - (last?.keyCount ?? 0) >= options.splitKeys
+        if (isFull)
+          points.push({ key: truncateTimestamp(logicalKey(cursor.key)), sizeBytes: familyBytes, keyCount: familyKeys })
+        familyBytes += cursor.key.length + cursor.value.length
+        familyKeys++
+        if (familyKeys % entriesPerYield === 0) await yieldToEventLoop()
+      }
+    } finally {
+      cursor.close()
+    }
+    sizeBytes += familyBytes
+    keyCount += familyKeys
+    if (familyBytes > (largest?.sizeBytes ?? -1)) largest = { points, sizeBytes: familyBytes, keyCount: familyKeys }
+  }
+  if (largest === undefined || (sizeBytes < options.maxBytes && keyCount < options.maxKeys)) {
+    return { sizeBytes, keyCount, splitKeys: [] }
+  }
+  return { sizeBytes, keyCount, splitKeys: chooseSplitKeys(largest, startKey, options) }
+}
+
+function chooseSplitKeys(
+  {
+    points,
+    sizeBytes,
+    keyCount,
+  }: { readonly points: readonly SplitPoint[]; readonly sizeBytes: number; readonly keyCount: number },
+  startKey: Uint8Array,
+  { maxBytes, splitBytes, maxKeys, splitKeys, maxSplitKeyCount }: SplitCheckOptions,
+): Uint8Array[] {
+  const kept = points.slice(0, maxSplitKeyCount)
+  const last = kept.at(-1)
+  // Drop the last split key if it would leave a small final region.
+  const isShort = (tail: number, size: number, max: number): boolean => tail + size < max
+  if (
+    kept.length > 1 &&
+    last !== undefined &&
+    isShort(sizeBytes - last.sizeBytes, splitBytes, maxBytes) &&
+    isShort(keyCount - last.keyCount, splitKeys, maxKeys)
+  ) {
+    kept.pop()
+  }
+  const keys: Uint8Array[] = []
+  // A region may start between two versions of a key, because a boundary can be any bytes. The truncated key then
+  // sorts before the region.
+  for (const { key } of kept) if (compareBytes(key, keys.at(-1) ?? startKey) > 0) keys.push(key)
+  return keys
+}
+
+/** The engine's estimate of a region's size on disk, after any compression. Reads no data. */
+export async function estimateSizeBytes(engine: KvEngine, { startKey, endKey }: Region): Promise<number> {
+  const [start, end] = [dataKey(startKey), dataEndKey(endKey)]
+  const sizes = await Promise.all(snapshotFamilies.map((cf) => engine.approximateSizeBytes(cf, start, end)))
+  return sizes.reduce((sum, bytes) => sum + bytes, 0)
+}
+
+/** The key in the middle of a region, by size; `undefined` when no key can split the region. */
+export async function middleKey(
+  engine: EngineReader,
+  region: Region,
+  yieldToEventLoop: () => Promise<void>,
+): Promise<Uint8Array | undefined> {
+  const none = Number.POSITIVE_INFINITY
+  const unlimited = { splitBytes: none, maxBytes: none, splitKeys: none, maxKeys: none, maxSplitKeyCount: 0 }
+  const { sizeBytes } = await scanForSplit(engine, region, unlimited, yieldToEventLoop)
+  const halves = { ...unlimited, splitBytes: Math.max(1, Math.ceil(sizeBytes / 2)), maxBytes: 0, maxSplitKeyCount: 1 }
+  return (await scanForSplit(engine, region, halves, yieldToEventLoop)).splitKeys[0]
+}
+
+const groupBytes = 8
+const timestampBytes = 8
+
+/**
+ * Strips the timestamp from a transactional key, so that all its versions stay in one region. Other keys are returned
+ * unchanged.
+ */
+function truncateTimestamp(key: Uint8Array): Uint8Array {
+  for (let end = groupBytes + 1; end <= key.length; end += groupBytes + 1) {
+    const marker = key[end - 1]!
+    if (marker === 0xff) continue
+    const padding = 0xff - marker
+    if (padding > groupBytes || key.length - end !== timestampBytes) return key
+    return key.subarray(end - 1 - padding, end - 1).every((byte) => byte === 0) ? key.subarray(0, end) : key
+  }
+  return key
+}
+
+export const splitCheckOptionsCheck = is.object<SplitCheckOptions>({
+  splitBytes: is.nonNegative,
+  maxBytes: is.nonNegative,
+  splitKeys: is.nonNegative,
+  maxKeys: is.nonNegative,
+  maxSplitKeyCount: is.nonNegative,
+})

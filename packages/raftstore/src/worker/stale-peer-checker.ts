@@ -1,0 +1,82 @@
+import { type Clock, type Instant, is, type PlacementDriver, type RegionId, type Timer } from '@stratakv/core'
+import type { RaftStore } from '../store/raft-store.ts'
+
+export interface StalePeerCheckerDeps {
+  readonly store: RaftStore
+  readonly placementDriver: Pick<PlacementDriver, 'regionById'>
+  readonly clock: Clock
+  readonly onError: (error: Error, regionId: RegionId) => void
+}
+
+export interface StalePeerCheckerOptions {
+  /** `raftstore.peer-stale-state-check-interval`. */
+  readonly checkIntervalMs: number
+  /**
+   * `raftstore.max-leader-missing-duration`: a replica without a leader for this long checks its membership with PD.
+   */
+  readonly maxLeaderMissingMs: number
+}
+
+/**
+ * Finds replicas whose peer was removed while they were unreachable. Such a replica holds back the store's resolved
+ * timestamp, so at every check a leaderless replica contacts the other peers, which know of a removal or a merge.
+ * Because those may be gone too, PD is queried after `maxLeaderMissingMs`, and the replica is destroyed if the region
+ * has a newer epoch without its peer.
+ */
+export class StalePeerChecker {
+  readonly #deps: StalePeerCheckerDeps
+  readonly #options: StalePeerCheckerOptions
+  /** Regions without a leader at the last check, and the time of the check that first found them so. */
+  #leaderless = new Map<RegionId, Instant>()
+  #timer: Timer | undefined
+  #isClosed = false
+
+  constructor(deps: StalePeerCheckerDeps, options: StalePeerCheckerOptions) {
+    this.#deps = deps
+    this.#options = options
+    this.#scheduleNext()
+  }
+
+  /** Stops the checks. Does not wait for PD, which may be unreachable: a late response is ignored. */
+  close(): void {
+    this.#isClosed = true
+    this.#timer?.cancel()
+  }
+
+  #scheduleNext(): void {
+    if (this.#isClosed) return
+    this.#timer = this.#deps.clock.after(this.#options.checkIntervalMs, () => {
+      void this.#check().then(() => this.#scheduleNext())
+    })
+  }
+
+  async #check(): Promise<void> {
+    const { store, clock, onError } = this.#deps
+    const now = clock.now()
+    const leaderless = [...store.replicas.values()].filter(
+      (replica) => !replica.members.hasLiveLeader(this.#options.checkIntervalMs),
+    )
+    this.#leaderless = new Map(leaderless.map(({ regionId }) => [regionId, this.#leaderless.get(regionId) ?? now]))
+    for (const replica of leaderless) replica.members.wakeUpAll()
+    for (const [regionId, since] of this.#leaderless) {
+      if (this.#isClosed || now - since < this.#options.maxLeaderMissingMs) continue
+      try {
+        await this.#validateWithPd(regionId)
+      } catch (error) {
+        if (!this.#isClosed) onError(error as Error, regionId)
+      }
+    }
+  }
+
+  async #validateWithPd(regionId: RegionId): Promise<void> {
+    const { store, placementDriver } = this.#deps
+    const route = await placementDriver.regionById(regionId)
+    if (this.#isClosed) return
+    if (route !== undefined) store.removeIfStale(route.region)
+  }
+}
+
+export const stalePeerCheckerOptionsCheck = is.object<StalePeerCheckerOptions>({
+  checkIntervalMs: is.nonNegative,
+  maxLeaderMissingMs: is.nonNegative,
+})

@@ -1,0 +1,7 @@
+import { createHash, timingSafeEqual } from 'node:crypto'
+
+/** Compares a string with a secret in constant time, to prevent timing attacks. */
+export function constantTimeEqual(text: string, secret: string): boolean {
+  const digest = (of: string) => createHash('sha256').update(of).digest()
+  return timingSafeEqual(digest(text), digest(secret))
+}

@@ -1,0 +1,65 @@
+import { isVersionKey, v1KeyKindOf } from '@stratakv/api-v2'
+import { checkArgument, type EngineReader, is, type KeyRange, maxTimestamp } from '@stratakv/core'
+import { appendTs, decodeLock, decodeWrite, keyOf, MvccCorruptionError, wait, withReader } from '@stratakv/mvcc'
+import { readPage, type StoredPair } from './region-scan.ts'
+
+const validColumnFamily = is.oneOf('lock', 'write')
+const validPair = is.having<StoredPair>({ key: is.bytes, value: is.bytes })
+
+/**
+ * What a stored pair of column family `lock` or `write` means for the migration to API V2:
+ * - `tidb`: a record of TiDB, which stays readable;
+ * - `empty`: a record without data, such as the rollback of a transaction that the migration has rejected;
+ * - `blocker`: data of another transaction or of a raw client, which no client of API V2 could read.
+ */
+export function txnRecordKindOf(cf: 'lock' | 'write', pair: StoredPair): 'tidb' | 'empty' | 'blocker' {
+  checkArgument('cf', cf, validColumnFamily)
+  checkArgument('pair', pair, validPair)
+  const { key, value } = pair
+  const version = cf === 'lock' ? appendTs(key, 1n) : key
+  if (!isVersionKey(version)) return 'blocker'
+  try {
+    const { kind } = cf === 'lock' ? decodeLock(value) : decodeWrite(value)
+    if (v1KeyKindOf(version) === 'tidb') return 'tidb'
+    return kind === 'put' || kind === 'delete' ? 'blocker' : 'empty'
+  } catch (error) {
+    if (error instanceof MvccCorruptionError) return 'blocker'
+    throw error
+  }
+}
+
+/** True when a key of column family `default` holds a value of a transaction: its user key has a lock or a write record. */
+export async function isTxnValue(snapshot: EngineReader, key: Uint8Array): Promise<boolean> {
+  if (!isVersionKey(key)) return false
+  return withReader(snapshot, undefined, function* (reader) {
+    const userKey = keyOf(key)
+    return (
+      ((yield* wait(reader.loadLock(userKey))) ?? (yield* wait(reader.seekWrite(userKey, maxTimestamp)))) !== undefined
+    )
+  })
+}
+
+/**
+ * Finds the keys that the migration would make unreadable, in the first part of `range`, up to the returned `end`. All
+ * column families are read from one snapshot, because a commit can turn a lock into a write record at any time.
+ */
+export async function findBlockers(
+  snapshot: EngineReader,
+  range: KeyRange,
+): Promise<{ readonly keys: readonly Uint8Array[]; readonly end: Uint8Array }> {
+  const { start } = range
+  let { end } = range
+  const keys: Uint8Array[] = []
+  for (const cf of ['write', 'lock'] as const) {
+    const page = await readPage(snapshot, { start, end }, false, cf)
+    for (const pair of page.pairs) if (txnRecordKindOf(cf, pair) === 'blocker') keys.push(pair.key)
+    end = page.end
+  }
+  if (keys.length > 0) return { keys, end }
+  const page = await readPage(snapshot, { start, end }, true)
+  for (const { key } of page.pairs) {
+    const kind = v1KeyKindOf(key)
+    if (kind === 'reserved' || (kind === 'tidb' && !(await isTxnValue(snapshot, key)))) keys.push(key)
+  }
+  return { keys, end: page.end }
+}

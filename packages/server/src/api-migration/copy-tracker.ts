@@ -1,0 +1,129 @@
+import { intersection, isEmpty, KeyRangeSet, migrationTargetRange } from '@stratakv/api-v2'
+import {
+  type AppliedWrite,
+  type KeyRange,
+  keyInRange,
+  type Region,
+  type RegionChange,
+  type RegionId,
+  type RegionObserver,
+  type Term,
+} from '@stratakv/core'
+
+const emptyRange: KeyRange = { start: Uint8Array.of(0), end: Uint8Array.of(0) }
+
+/** Maximum number of dirty keys. Beyond it, the region is compared again from the start. */
+const maxDirtyKeys = 200_000
+
+/**
+ * Tracks, for the regions that this store leads, which API V1 raw keys still have to be compared with their copies and
+ * which were written since (dirty keys). On becoming leader, the store compares the whole region. All methods are
+ * synchronous.
+ */
+export class CopyTracker implements RegionObserver {
+  readonly #led = new Set<RegionId>()
+  readonly #compared = new KeyRangeSet()
+  readonly #begun = new KeyRangeSet()
+  /** Dirty keys, as Latin-1 strings: keys in compared ranges that were written after the comparison. */
+  readonly #changed = new Set<string>()
+  /** The range being compared. Reset to `undefined` if the store loses leadership of it or has too many dirty keys. */
+  #comparing: KeyRange | undefined
+
+  onBecomeLeader(region: Region, _term: Term, isFirst: boolean): void {
+    this.#led.add(region.id)
+    // Another store led the region until now. A newly split region was already reset at the split.
+    if (!isFirst) this.forget(rangeOf(region))
+  }
+
+  onLoseLeadership(region: Region): void {
+    this.#led.delete(region.id)
+    this.forget(rangeOf(region))
+  }
+
+  onRegionChange(change: RegionChange): void {
+    // Another store may win a new region's first election, and this store would get no `onLoseLeadership` event.
+    if (change.type === 'split') for (const created of change.created) this.forget(rangeOf(created))
+    if (change.type === 'merge') this.forget(rangeOf(change.source))
+  }
+
+  onWrite(region: Region, { changes }: AppliedWrite): void {
+    if (!this.#led.has(region.id)) return
+    for (const change of changes) {
+      if (change.cf !== 'default') continue
+      if (change.type === 'delete-range') this.forget(change)
+      else if (this.#isCompared(change.key)) this.#changed.add(Buffer.from(change.key).toString('latin1'))
+    }
+    if (this.#changed.size > maxDirtyKeys) this.forget(rangeOf(region))
+  }
+
+  /** Number of dirty keys waiting to be copied. */
+  get changedCount(): number {
+    return this.#changed.size
+  }
+
+  /** Ranges whose keys were compared with their copies. Only the copies of dirty keys can differ. */
+  get compared(): readonly KeyRange[] {
+    return this.#compared.ranges
+  }
+
+  /** Removes and returns up to `maxCount` dirty keys. The caller must copy or requeue them. */
+  takeChanged(maxCount: number): readonly Uint8Array[] {
+    const taken: Uint8Array[] = []
+    for (const text of this.#changed) {
+      if (taken.length >= maxCount) break
+      this.#changed.delete(text)
+      taken.push(Buffer.from(text, 'latin1'))
+    }
+    return taken
+  }
+
+  /** Marks keys that could not be copied as dirty again. */
+  requeue(keys: readonly Uint8Array[]): void {
+    for (const key of keys) if (this.#isCompared(key)) this.#changed.add(Buffer.from(key).toString('latin1'))
+  }
+
+  /** The region's first range that has not been compared yet, excluding the destination range. */
+  nextToCompare(region: Region): KeyRange | undefined {
+    return new KeyRangeSet([...this.#compared.ranges, migrationTargetRange]).gaps(rangeOf(region))[0]
+  }
+
+  /**
+   * Starts tracking writes in this range. Only one range can be compared at a time. Returns `first` if this is the
+   * first attempt on the range since the store became leader.
+   */
+  beginComparing(range: KeyRange): 'first' | 'again' {
+    this.#comparing = range
+    if (this.#begun.gaps(range).length === 0) return 'again'
+    this.#begun.add(range)
+    return 'first'
+  }
+
+  /**
+   * Marks `range`, a part of the range being compared, as verified. Returns false if the comparison must be repeated.
+   */
+  endComparing(range: KeyRange): boolean {
+    const isKnown = this.#comparing !== undefined
+    this.#comparing = undefined
+    if (isKnown) this.#compared.add(range)
+    return isKnown
+  }
+
+  #isCompared(key: Uint8Array): boolean {
+    const { start, end } = this.#comparing ?? emptyRange
+    return this.#compared.has(key) || keyInRange(key, start, end)
+  }
+
+  /** Resets the range, so that it is compared again from the start. */
+  forget(range: KeyRange): void {
+    this.#compared.remove(range)
+    this.#begun.remove(range)
+    if (this.#comparing !== undefined && !isEmpty(intersection(this.#comparing, range))) this.#comparing = undefined
+    for (const text of this.#changed) {
+      if (!this.#isCompared(Buffer.from(text, 'latin1'))) this.#changed.delete(text)
+    }
+  }
+}
+
+function rangeOf({ startKey: start, endKey: end }: Region): KeyRange {
+  return { start, end }
+}

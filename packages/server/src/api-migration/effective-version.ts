@@ -1,0 +1,91 @@
+import { isTidbKey, migrationStateName, parseMigrationState, rangeModeOf, v1, v2 } from '@stratakv/api-v2'
+import type { ApiVersion, ClusterRecords, KeyRange, KvEngine } from '@stratakv/core'
+import { adoptApiVersion } from '@stratakv/raftstore'
+import type { Logger } from '../log/logger.ts'
+import { TxnDuringMigrationError } from './errors.ts'
+
+export interface EffectiveVersionDeps {
+  readonly engine: KvEngine
+  /** If `undefined`, the cluster cannot have migrated. */
+  readonly records: ClusterRecords | undefined
+  readonly logger: Logger
+}
+
+export interface EffectiveVersion {
+  readonly apiVersion: ApiVersion
+  /** True if the store can take part in a migration, or has to finish one. */
+  readonly canMigrate: boolean
+  /** True if the cluster has migrated to API V2. */
+  readonly hasMigrated: boolean
+}
+
+/**
+ * Returns the API version of this store's data. This is the configured version unless the cluster has since migrated to
+ * API V2, in which case a store restarted with its old config would otherwise misread its data.
+ */
+export async function effectiveVersion(
+  { engine, records, logger }: EffectiveVersionDeps,
+  configured: ApiVersion,
+): Promise<EffectiveVersion> {
+  const [record] = (await records?.read(migrationStateName)) ?? []
+  const phase = record === undefined ? 'none' : parseMigrationState(record.text).phase
+  if (phase !== 'committed' && phase !== 'finished') {
+    return { apiVersion: configured, canMigrate: records !== undefined && configured.name !== 'V2', hasMigrated: false }
+  }
+  await adoptApiVersion(engine, 'V2')
+  if (configured.name !== 'V2') {
+    logger.warn('the cluster has migrated to API V2, overriding the configured version: set storage.api-version = 2', {
+      configured: configured.name,
+    })
+  }
+  return { apiVersion: v2(), canMigrate: phase === 'committed', hasMigrated: true }
+}
+
+/**
+ * Validates requests against the cluster's current API version. Raw commands are routed separately, because their data
+ * encoding changes too: see `RawGate`. During the migration, transactional writes that API V2 could not read are
+ * rejected.
+ */
+export function switchedVersion(
+  configured: ApiVersion,
+  migration: () => { readonly isCommitted: boolean; readonly isMigrating: boolean } | undefined,
+): ApiVersion {
+  if (configured.name === 'V2') return configured
+  const target = v2()
+  const current = () => (migration()?.isCommitted ? target : configured)
+  return {
+    ...configured,
+    checkKeys(requestVersion, kind, command, keys) {
+      current().checkKeys(requestVersion, kind, command, keys)
+      if (kind !== 'txn' || !migration()?.isMigrating || command === 'get' || command === 'batch_get') return
+      for (const key of keys) if (!isTidbKey(key)) throw new TxnDuringMigrationError(command, key)
+    },
+    checkRanges(requestVersion, kind, command, ranges) {
+      current().checkRanges(requestVersion, kind, command, ranges)
+      if (command === 'delete_range' && migration()?.isMigrating) for (const range of ranges) checkRangeDeletion(range)
+    },
+    encodeRawKey: (key) => current().encodeRawKey(key),
+  }
+}
+
+/** During the migration, a range deletion outside TiDB's keys could remove copies. @throws TxnDuringMigrationError */
+export function checkRangeDeletion(range: KeyRange): void {
+  if (rangeModeOf(range) !== 'tidb') throw new TxnDuringMigrationError('a range deletion', range.start)
+}
+
+/** The source version of the migration. A store that is already on API V2 only deletes the old data. */
+export function formerVersion(configured: ApiVersion): ApiVersion {
+  return configured.name === 'V2' ? v1() : configured
+}
+
+/**
+ * The API version that GC uses. During a migration, old raw keys are stored among API V2 versions and could be mistaken
+ * for them. Until it finishes, GC therefore handles only transactional data, which both versions encode identically.
+ */
+export function gcApiVersion(
+  configured: ApiVersion,
+  migration: { readonly isFinished: boolean } | undefined,
+): ApiVersion {
+  if (migration === undefined) return configured
+  return migration.isFinished ? v2() : formerVersion(configured)
+}

@@ -1,0 +1,210 @@
+import { intersection, isEmpty, toV2Key, toV2Range, v1KeyKindOf, v2 } from '@stratakv/api-v2'
+import type { KeyValue, RawClient } from '@stratakv/client'
+import {
+  type ApiVersion,
+  type Checksum,
+  type Clock,
+  compareBytes,
+  concatBytes,
+  equalBytes,
+  type KeyRange,
+  type Kv,
+  keyInRange,
+  type PlacementDriver,
+  type Region,
+  type Timestamp,
+} from '@stratakv/core'
+import type { CopyTracker } from './copy-tracker.ts'
+import { readPage, type StoredPair } from './region-scan.ts'
+
+export interface KeyCopierDeps {
+  readonly kv: Kv
+  /** The source API version: V1 or V1TTL. */
+  readonly v1: ApiVersion
+  readonly tracker: CopyTracker
+  readonly clock: Clock
+  readonly checksum: Checksum
+  readonly placementDriver: Pick<PlacementDriver, 'timestamps' | 'regionsInRange'>
+  /** Reads and writes copies on any store. */
+  readonly client: RawClient
+  /** The regions that this store leads. */
+  readonly ledRegions: () => readonly Region[]
+}
+
+/** Maximum number of dirty keys copied in one batch. */
+const dirtyBatchSize = 1000
+/**
+ * Page size for scanning copies. Larger than a page of source keys, because recently written keys have several copies.
+ */
+const copiesPageSize = 2048
+
+const target = v2()
+const versions = target.rawVersions!
+
+/**
+ * Copies the raw keys of this store's regions to their API V2 keys, and keeps the copies up to date.
+ *
+ * **Delayed copies are harmless.** A copy is a version of its key. Its timestamp is allocated after this store became
+ * the region's leader and before the value is read. Timestamps are monotonic and a region has one leader at a time, so
+ * the copy with the newer value always has the greater timestamp, regardless of which store wrote it or which arrives
+ * last.
+ */
+export class KeyCopier {
+  readonly #deps: KeyCopierDeps
+  comparedCount = 0
+  copiedCount = 0
+
+  constructor(deps: KeyCopierDeps) {
+    this.#deps = deps
+  }
+
+  /** Copies some keys. Resolves to false if there was nothing to do. Calls must not overlap. */
+  async work(): Promise<boolean> {
+    const { tracker, ledRegions } = this.#deps
+    const hasCopied = await this.#copyChanged(tracker.takeChanged(dirtyBatchSize))
+    for (const region of ledRegions()) {
+      const range = tracker.nextToCompare(region)
+      if (range === undefined) continue
+      await this.#compare(region, range)
+      return true
+    }
+    return hasCopied
+  }
+
+  async #copyChanged(keys: readonly Uint8Array[]): Promise<boolean> {
+    if (keys.length === 0) return false
+    const { kv, tracker, placementDriver, ledRegions } = this.#deps
+    let rest = keys
+    try {
+      const timestamp = await placementDriver.timestamps(1)
+      const copies: StoredPair[] = []
+      for (const { id, startKey, endKey } of ledRegions()) {
+        const inside = rest.filter((key) => keyInRange(key, startKey, endKey))
+        if (inside.length === 0) continue
+        const snapshot = await kv.snapshot({ regionId: id })
+        try {
+          const { region } = snapshot
+          const found = inside.filter((key) => keyInRange(key, region.startKey, region.endKey))
+          const values = await snapshot.getMany('default', found)
+          for (const [index, key] of found.entries()) {
+            if (v1KeyKindOf(key) === 'raw') copies.push(this.#copyOf(key, values[index], timestamp))
+          }
+          rest = rest.filter((key) => !found.includes(key))
+        } finally {
+          snapshot.release()
+        }
+      }
+      await this.#write(copies)
+      // The regions of these keys changed during the call. If this store still leads them, the next call copies them.
+      tracker.requeue(rest)
+      return true
+    } catch (error) {
+      tracker.requeue(keys)
+      throw error
+    }
+  }
+
+  /** Compares the first keys of a range with their copies, and writes the copies that differ. */
+  async #compare(region: Region, range: KeyRange): Promise<void> {
+    const { kv, tracker, placementDriver, client } = this.#deps
+    if (tracker.beginComparing(range) === 'first') {
+      await this.#fenceDelayedCopies(range).catch((error) => {
+        tracker.forget(range)
+        throw error
+      })
+    }
+    const timestamp = await placementDriver.timestamps(1)
+    const snapshot = await kv.snapshot({ regionId: region.id })
+    const { startKey: start, endKey: end } = snapshot.region
+    const inside = intersection(range, { start, end })
+    // The range is empty if the region has shrunk. The next call uses the new range.
+    const reading = isEmpty(inside) ? undefined : readPage(snapshot, inside)
+    const page = await (reading ?? Promise.resolve(undefined)).finally(() => snapshot.release())
+    if (page === undefined) return
+    const part = { start: inside.start, end: page.end }
+    const expected = new Map<string, StoredPair>()
+    for (const { key, value } of page.pairs) {
+      if (v1KeyKindOf(key) !== 'raw') continue
+      const copy = this.#copyOf(key, value, timestamp)
+      if (copy.value !== versions.tombstone) expected.set(keyText(versions.splitVersionKey(copy.key).key), copy)
+    }
+    const destination = toV2Range(part)
+    const seen = new Set<string>()
+    const changes: StoredPair[] = []
+    let sum = 0n
+    let count = 0
+    for (const { key, value } of await this.#copiesIn(destination)) {
+      sum ^= this.#crcOf({ key, value })
+      count++
+      const { key: copied } = versions.splitVersionKey(key)
+      const text = keyText(copied)
+      // Only the first version, which is the newest, matters.
+      if (seen.has(text)) continue
+      seen.add(text)
+      const copy = expected.get(text)
+      if (copy === undefined) {
+        if (!equalBytes(value, versions.tombstone)) {
+          changes.push({ key: versions.versionKey(copied, timestamp), value: versions.tombstone })
+        }
+      } else if (!equalBytes(value, copy.value)) changes.push(copy)
+    }
+    for (const [text, copy] of expected) if (!seen.has(text)) changes.push(copy)
+    if (changes.length > 0) {
+      await this.#write(changes)
+      for (const change of changes) sum ^= this.#crcOf(change)
+      const stored = await client.checksum(destination)
+      // On a mismatch, the next call compares the range again.
+      if (stored.crc64Xor !== sum || stored.pairCount !== count + changes.length) return
+    }
+    if (tracker.endComparing(part)) this.comparedCount += expected.size
+  }
+
+  /**
+   * The previous leader may have crashed with copies in flight. One that arrived after the comparison could shadow a
+   * verified copy, so this raises the fence of every destination region: see `fencedCopies`.
+   */
+  async #fenceDelayedCopies(range: KeyRange): Promise<void> {
+    const { placementDriver, client } = this.#deps
+    const destination = toV2Range(range)
+    const regions = await placementDriver.regionsInRange(destination.start, destination.end, 0)
+    const starts = regions.map(({ region }) =>
+      compareBytes(region.startKey, destination.start) > 0 ? region.startKey : destination.start,
+    )
+    // These keys are one byte too long to match any copy.
+    await client.batchDelete(starts.map((start) => concatBytes(start, Uint8Array.of(0))))
+  }
+
+  /** All stored versions of the copies in a range. */
+  async #copiesIn({ start, end }: KeyRange): Promise<readonly KeyValue[]> {
+    const found: KeyValue[] = []
+    let from = start
+    for (;;) {
+      const [page = []] = await this.#deps.client.batchScan([{ start: from, end }], copiesPageSize)
+      found.push(...page)
+      if (page.length < copiesPageSize) return found
+      from = concatBytes(page.at(-1)!.key, Uint8Array.of(0))
+    }
+  }
+
+  #copyOf(key: Uint8Array, stored: Uint8Array | undefined, timestamp: Timestamp): StoredPair {
+    const { v1, clock } = this.#deps
+    const found = stored && v1.decodeRawValue(stored, Math.floor(clock.unixMs() / 1000))
+    const value = found ? target.encodeRawValue(found.value, found.expiresAtUnixSeconds) : versions.tombstone
+    return { key: versions.versionKey(target.encodeRawKey(toV2Key(key)), timestamp), value }
+  }
+
+  async #write(copies: readonly StoredPair[]): Promise<void> {
+    if (copies.length === 0) return
+    await this.#deps.client.batchPut(copies)
+    this.copiedCount += copies.length
+  }
+
+  #crcOf({ key, value }: StoredPair): bigint {
+    const { checksum } = this.#deps
+    return checksum.crc64(value, checksum.crc64(key))
+  }
+}
+
+function keyText(key: Uint8Array): string {
+  return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1')
+}

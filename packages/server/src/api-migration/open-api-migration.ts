@@ -1,0 +1,126 @@
+import { type MigrationState, v1 as plainV1, v2 } from '@stratakv/api-v2'
+import type { ClientOptions, TikvClient } from '@stratakv/client'
+import { type ApiVersionName, type ClusterRecords, KiB, type StoreId } from '@stratakv/core'
+import type { RaftStore } from '@stratakv/raftstore'
+import type { Storage } from '@stratakv/storage'
+import type { Logger } from '../log/logger.ts'
+import { ApiMigration, type ApiMigrationDeps } from './api-migration.ts'
+import { formerVersion } from './effective-version.ts'
+import { parseInternalRequest } from './internal-request.ts'
+import { MigrationRunner } from './migration-runner.ts'
+import type { RawAccess } from './raw-access.ts'
+
+export interface OpenApiMigrationDeps
+  extends Pick<ApiMigrationDeps, 'kv' | 'clock' | 'checksum' | 'placementDriver' | 'split'> {
+  readonly storage: Storage
+  readonly raftStore: RaftStore
+  readonly storeId: StoreId
+  readonly records: ClusterRecords
+  readonly logger: Logger
+  /** Creates a client that calls this store in-process and other stores over the network. */
+  readonly createClient: (options: ClientOptions) => { get(): Pick<TikvClient, 'raw'>; close(): Promise<void> }
+}
+
+/** A copy batch of this size is one write to the Raft log. */
+const maxCopyBatchBytes = KiB(256)
+
+/** The interface through which the rest of the node uses the API V1 to V2 migration. */
+export interface ApiMigrationHandle extends RawAccess {
+  /** True once the cluster uses API V2, regardless of the config. */
+  readonly isCommitted: boolean
+  /** True once the cluster uses API V2 and all API V1 data is deleted. */
+  readonly isFinished: boolean
+  /** True while API V2 copies may be stored among the API V1 data. They must not be interpreted as API V1 data. */
+  readonly hasCopies: boolean
+  /** True from the start of a migration until its commit or rollback. */
+  readonly isMigrating: boolean
+  /** The API version that in-process clients should use. They switch automatically as soon as API V2 is served. */
+  readonly clientVersion: ApiVersionName
+  /** Loads the migration state from PD. Raw requests must not be served before this resolves. */
+  start(): Promise<void>
+  close(): Promise<void>
+}
+
+const logLines: Readonly<Record<MigrationState['phase'], string>> = {
+  none: 'the cluster uses API V1',
+  preparing: 'preparing the migration to API V2',
+  copying: 'migration to API V2: copying raw keys, serving both API V1 and V2 clients',
+  stopping: 'migration to API V2: blocking raw requests until the commit',
+  committed: 'migration to API V2 committed: set storage.api-version = 2 in the config file of this store',
+  finished: 'migration to API V2 finished: storage.api-version must be 2 in the config file of this store',
+  returning: 'rolling back the migration to API V2',
+}
+
+export function openApiMigration(deps: OpenApiMigrationDeps): ApiMigrationHandle {
+  const { clock, placementDriver, storage, raftStore, storeId, records, logger } = deps
+  const isMigrated = storage.apiVersion.name === 'V2'
+  const v1 = formerVersion(storage.apiVersion)
+  const migration = new ApiMigration({
+    ...deps,
+    v1,
+    rawV1: isMigrated ? storage.rawIn(v1) : storage.raw,
+    // A copy's key is longer than the original, so the usual limit would reject the longest keys.
+    rawStored: storage.rawIn(plainV1(), Number.POSITIVE_INFINITY),
+    rawV2: isMigrated ? storage.raw : storage.rawIn(v2()),
+    startAbove: (timestamp) => storage.rawWritesInFlight.startAbove(timestamp),
+    awaitWritesInFlight: () => storage.awaitWritesInFlight(),
+    regionById: (id) => raftStore.view(id)?.region,
+    ledRegions: () =>
+      raftStore
+        .views()
+        .filter(({ isLeader }) => isLeader)
+        .map(({ region }) => region),
+    observe: (observer) => raftStore.observe(observer),
+    createClient(requestSource) {
+      const client = deps.createClient({ requestSource, raw: { maxBatchBytes: maxCopyBatchBytes } })
+      return { raw: client.get().raw, close: () => client.close() }
+    },
+  })
+  let lastError = ''
+  const runner = new MigrationRunner({
+    clock,
+    records,
+    placementDriver,
+    storeId,
+    store: migration,
+    onState({ phase, step, note }) {
+      logger.info(logLines[phase], { step, ...(note && { note }) })
+    },
+    onError(error) {
+      // Retries repeat the same error, so it is logged once.
+      const text = String(error)
+      if (text !== lastError) logger.warn('migration to API V2 failed to make progress; retrying', { error: text })
+      lastError = text
+    },
+  })
+  return {
+    requests: migration.requests,
+    get isCommitted() {
+      return runner.state.phase === 'committed' || runner.state.phase === 'finished'
+    },
+    get isFinished() {
+      return runner.state.phase === 'finished'
+    },
+    get hasCopies() {
+      return runner.state.phase !== 'none'
+    },
+    get isMigrating() {
+      const { phase } = runner.state
+      return phase === 'preparing' || phase === 'copying' || phase === 'stopping'
+    },
+    get clientVersion() {
+      const { phase } = runner.state
+      const isV2Served = phase === 'copying' || phase === 'stopping' || phase === 'committed' || phase === 'finished'
+      return isV2Served ? 'V2' : v1.name
+    },
+    recordCall(context, peer) {
+      if (context?.apiVersion !== 2 && parseInternalRequest(context?.requestSource) === undefined)
+        migration.callers.recordCall(peer)
+    },
+    start: () => runner.start(),
+    async close() {
+      // Closing the clients aborts the work that the runner is waiting for.
+      await Promise.all([runner.close(), migration.close()])
+    },
+  }
+}

@@ -1,0 +1,51 @@
+import { type ColumnFamily, type EngineReader, emptyBytes, isPromise, type KeyRange, KiB } from '@stratakv/core'
+
+/** A stored pair of API V1. */
+export interface StoredPair {
+  readonly key: Uint8Array
+  readonly value: Uint8Array
+}
+
+export interface StoredPage {
+  readonly pairs: readonly StoredPair[]
+  /** The exclusive end of the page, where the next one starts. */
+  readonly end: Uint8Array
+}
+
+/** Each page costs five requests, so small pages are slow, while large pages block the event loop for too long. */
+const maxPageSize = 1000
+const maxPageBytes = KiB(256)
+
+/** Reads the first pairs of a range from one column family. */
+export async function readPage(
+  snapshot: EngineReader,
+  { start, end }: KeyRange,
+  keysOnly = false,
+  cf: ColumnFamily = 'default',
+): Promise<StoredPage> {
+  const cursor = snapshot.iterate(cf, {
+    lowerBound: start,
+    upperBound: end,
+    expectedCount: maxPageSize,
+    keysOnly,
+  })
+  const pairs: StoredPair[] = []
+  let pageBytes = 0
+  try {
+    let moved = cursor.seekToFirst()
+    while (isPromise(moved) ? await moved : moved) {
+      const { key, value } = cursor
+      pairs.push({ key, value: keysOnly ? emptyBytes : value })
+      pageBytes += key.length + value.length
+      if (pairs.length >= maxPageSize || pageBytes >= maxPageBytes) {
+        const next = new Uint8Array(key.length + 1)
+        next.set(key)
+        return { pairs, end: next }
+      }
+      moved = cursor.next()
+    }
+    return { pairs, end }
+  } finally {
+    cursor.close()
+  }
+}

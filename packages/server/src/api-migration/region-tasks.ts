@@ -1,0 +1,73 @@
+import { intersection, isEmpty, migrationTargetRange, subtract, v1KeyKindOf } from '@stratakv/api-v2'
+import { compareBytes, type KeyChange, type KeyRange, type Kv, type Region } from '@stratakv/core'
+import { findBlockers, isTxnValue } from './blockers.ts'
+import { readPage } from './region-scan.ts'
+
+export interface RegionTasksDeps {
+  readonly kv: Kv
+  /** Splits a region that this store leads. */
+  readonly split: (region: Region, keys: readonly Uint8Array[]) => Promise<unknown>
+}
+
+/** The one-time, per-region steps of a migration. All are idempotent. */
+export class RegionTasks {
+  readonly #deps: RegionTasksDeps
+
+  constructor(deps: RegionTasksDeps) {
+    this.#deps = deps
+  }
+
+  /**
+   * Splits the region at the boundaries of the destination range, because API V2 clients cannot decode other boundaries
+   * there. Returns false if no split was needed.
+   */
+  async splitAroundCopies(region: Region): Promise<boolean> {
+    const { startKey, endKey } = region
+    const boundaries = [migrationTargetRange.start, migrationTargetRange.end].filter(
+      (key) => compareBytes(startKey, key) < 0 && (endKey.length === 0 || compareBytes(key, endKey) < 0),
+    )
+    if (boundaries.length === 0) return false
+    // The resulting regions are processed separately later.
+    await this.#deps.split(region, boundaries)
+    return true
+  }
+
+  /** See {@link findBlockers}. `range` must be within the region. */
+  async findBlockers({ id, epoch }: Region, range: KeyRange): ReturnType<typeof findBlockers> {
+    const snapshot = await this.#deps.kv.snapshot({ regionId: id, epoch })
+    return findBlockers(snapshot, range).finally(() => snapshot.release())
+  }
+
+  async removeCopies({ id, epoch, startKey, endKey }: Region): Promise<KeyRange> {
+    const region = { start: startKey, end: endKey }
+    const copies = intersection(region, migrationTargetRange)
+    if (!isEmpty(copies)) {
+      await this.#deps.kv.write({ regionId: id, epoch }, [{ type: 'delete-range', cf: 'default', ...copies }])
+    }
+    return region
+  }
+
+  /**
+   * Deletes the API V1 raw keys in the first part of `range`, which must be within the region. Resolves to that part.
+   */
+  async removeOldKeys({ id, epoch }: Region, range: KeyRange): Promise<KeyRange> {
+    const { kv } = this.#deps
+    const [first] = subtract(range, migrationTargetRange)
+    if (first === undefined) return range
+    if (compareBytes(first.start, range.start) > 0) return { start: range.start, end: first.start }
+    const snapshot = await kv.snapshot({ regionId: id, epoch })
+    try {
+      const page = await readPage(snapshot, first, true)
+      const changes: KeyChange[] = []
+      // Keys are deleted individually, because transactional values may be interleaved with them.
+      for (const { key } of page.pairs) {
+        if (v1KeyKindOf(key) !== 'raw' || (await isTxnValue(snapshot, key))) continue
+        changes.push({ type: 'delete', cf: 'default', key })
+      }
+      if (changes.length > 0) await kv.write({ regionId: id, epoch }, changes)
+      return { start: first.start, end: page.end }
+    } finally {
+      snapshot.release()
+    }
+  }
+}

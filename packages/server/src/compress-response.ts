@@ -1,0 +1,33 @@
+import { promisify } from 'node:util'
+import { constants, gzip } from 'node:zlib'
+import { type HttpResponse, KiB } from '@stratakv/core'
+
+/** Smaller responses are not worth compressing. */
+const maxPlainBytes = KiB(4)
+
+/** Runs on the libuv thread pool, so it does not block the event loop. */
+const zip = promisify(gzip)
+
+/**
+ * Compresses a large text response if the client accepts gzip, as browsers and Prometheus do. A five-week Key
+ * Visualizer heatmap is 10 MB uncompressed.
+ *
+ * @param accepted the request's `accept-encoding` header
+ */
+export async function compressResponse(response: HttpResponse, accepted = ''): Promise<HttpResponse> {
+  const { body, contentType, headers } = response
+  const isText = /^(text\/|application\/json\b)/.test(contentType)
+  if (!isText || body.length <= maxPlainBytes || headers?.['content-encoding'] || !acceptsGzip(accepted))
+    return response
+  return {
+    ...response,
+    // Higher levels take several times as long for little gain.
+    body: await zip(body, { level: constants.Z_BEST_SPEED }),
+    headers: { ...headers, 'content-encoding': 'gzip', vary: 'accept-encoding' },
+  }
+}
+
+/** A weight of `q=0` means that gzip is not acceptable. */
+function acceptsGzip(accepted: string): boolean {
+  return accepted.split(',').some((coding) => /^\s*gzip\s*(;|$)/.test(coding) && !/;\s*q=0(\.0*)?\s*$/.test(coding))
+}

@@ -1,0 +1,39 @@
+import type { Clock } from '@stratakv/core'
+import type { ClusterAccess } from '@stratakv/dashboard'
+import { textOf } from './cluster-access.ts'
+
+export interface DashboardSwitchDeps {
+  readonly clock: Clock
+  readonly requestPlacementDriver: ClusterAccess['requestPlacementDriver']
+}
+
+/** A change takes effect within this time, as in PD. */
+const refreshIntervalMs = 1000
+
+/**
+ * Returns a function that checks whether the dashboard is disabled with `pd-server.dashboard-address = "none"`. While
+ * PD is unreachable the last known value is used, because the dashboard is most needed during an outage.
+ */
+export function dashboardSwitch({ clock, requestPlacementDriver }: DashboardSwitchDeps): () => Promise<boolean> {
+  let isDisabled: boolean | undefined
+  let refreshing = Promise.resolve()
+  let nextRefreshAt = clock.now()
+  const refresh = async () => {
+    try {
+      const response = await requestPlacementDriver('/pd/api/v1/config/pd-server')
+      if (response.status === 200) isDisabled = JSON.parse(textOf(response))['dashboard-address'] === 'none'
+    } catch {
+      // PD is unreachable, which the dashboard reports itself.
+    }
+    isDisabled ??= false
+  }
+  return async () => {
+    if (clock.now() >= nextRefreshAt) {
+      nextRefreshAt = clock.now() + refreshIntervalMs
+      refreshing = refresh()
+    }
+    // Wait for PD only while disabled or unknown. Otherwise the first request after re-enabling would be rejected.
+    if (isDisabled !== false) await refreshing
+    return isDisabled ?? false
+  }
+}

@@ -1,0 +1,20 @@
+import type { Clock } from '@stratakv/core'
+
+/** Iterations between clock checks, which take less than a millisecond. */
+const stepCount = 20_000
+
+/**
+ * More rounds than a fast CPU completes per millisecond. This bounds the loop under a simulated clock, which does not
+ * advance.
+ */
+const maxRoundsPerMs = 200
+
+/** Busy-loops for `burnMs`. This function's name appears in CPU profiles taken meanwhile. */
+export function burnCpu(clock: Clock, burnMs: number): number {
+  const end = clock.now() + burnMs
+  let value = 1
+  for (let round = 0; round < burnMs * maxRoundsPerMs && clock.now() < end; round++) {
+    for (let step = 0; step < stepCount; step++) value = (Math.imul(value, 1_103_515_245) + 12_345) >>> 0
+  }
+  return value
+}

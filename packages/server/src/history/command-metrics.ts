@@ -1,0 +1,49 @@
+import type { MetricDistribution } from '../prometheus-telemetry.ts'
+import type { MetricValues } from './metric-ring.ts'
+
+/** Cumulative counters since startup, by command type such as `kv_get`. */
+export interface CommandCounts {
+  readonly durations: ReadonlyMap<string, Pick<MetricDistribution, 'bounds' | 'counts'>>
+  readonly failures: ReadonlyMap<string, number>
+}
+
+/** Streams and empty requests stay open as long as the client wants, so their duration is meaningless. */
+const isCommand = (kind: string) => !/^(batch_commands|empty)/.test(kind)
+
+/**
+ * Computes command metrics between two readings: `rate:KIND` and `failures:KIND` in calls per second, and
+ * `p99_ms:KIND`, the 99th percentile latency. Commands that were never called are omitted.
+ */
+export function commandMetrics(before: CommandCounts, after: CommandCounts, seconds: number): MetricValues {
+  const metrics = new Map<string, number>()
+  for (const [kind, { bounds, counts }] of after.durations) {
+    if (!isCommand(kind)) continue
+    const known = before.durations.get(kind)?.counts
+    const added = counts.map((count, bucket) => count - (known?.[bucket] ?? 0))
+    const count = added.reduce((sum, each) => sum + each, 0)
+    metrics.set(`rate:${kind}`, count / seconds)
+    if (count > 0) metrics.set(`p99_ms:${kind}`, quantile(0.99, bounds, added) * 1000)
+  }
+  for (const [kind, count] of after.failures) {
+    metrics.set(`failures:${kind}`, (count - (before.failures.get(kind) ?? 0)) / seconds)
+  }
+  return metrics
+}
+
+/**
+ * Estimates a quantile by linear interpolation within its bucket, like Prometheus' `histogram_quantile`.
+ *
+ * @param counts has one more element than `bounds`: the overflow bucket, whose observations count as the highest bound
+ */
+export function quantile(part: number, bounds: readonly number[], counts: ArrayLike<number>): number {
+  let left = 0
+  for (let bucket = 0; bucket < counts.length; bucket++) left += counts[bucket]!
+  left *= part
+  for (const [bucket, bound] of bounds.entries()) {
+    const count = counts[bucket]!
+    const lower = bucket === 0 ? 0 : bounds[bucket - 1]!
+    if (left <= count && count > 0) return lower + (bound - lower) * (left / count)
+    left -= count
+  }
+  return bounds.at(-1) ?? 0
+}

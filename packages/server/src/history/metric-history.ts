@@ -1,0 +1,54 @@
+import { type MetricRange, MetricRing, type MetricValues, type RingContent } from './metric-ring.ts'
+
+export const shortIntervalMs = 10_000
+const shortCount = 1080
+const longIntervalMs = 5 * 60_000
+const longCount = 864
+/** At this limit the history uses 750 KB. A busy node has about 50 series. */
+const maxSeries = 96
+
+/** True for metrics that are downsampled to their maximum, so that latency spikes stay visible. Others are averaged. */
+const isPeak = (name: string) => name.includes('p99')
+
+/** The complete state of a history. It is persisted, so its property names must not change. */
+export interface HistoryContent {
+  readonly short: RingContent
+  readonly long: RingContent
+}
+
+/** Stores metrics at 10-second resolution for 3 hours, and at 5-minute resolution for 3 days. */
+export class MetricHistory {
+  readonly #short = new MetricRing({ intervalMs: shortIntervalMs, intervalCount: shortCount, maxSeries })
+  readonly #long = new MetricRing({ intervalMs: longIntervalMs, intervalCount: longCount, maxSeries })
+
+  /** Records the metrics of the short interval that contains `unixMs`. */
+  add(unixMs: number, metrics: MetricValues): void {
+    this.#short.set(unixMs, metrics)
+    const start = Math.floor(unixMs / longIntervalMs) * longIntervalMs
+    const parts = [...this.#short.read(start, unixMs).metrics]
+    this.#long.set(unixMs, new Map(parts.map(([name, values]) => [name, aggregate(name, values)])))
+  }
+
+  /** Returns the metrics between two Unix millisecond times, at the short resolution if it reaches back far enough. */
+  read(from: number, to: number, now: number): MetricRange {
+    const ring = from >= now - shortIntervalMs * shortCount ? this.#short : this.#long
+    return ring.read(from, to)
+  }
+
+  /** The live contents of both rings, which change with the next `add`. */
+  get content(): HistoryContent {
+    return { short: this.#short.content, long: this.#long.content }
+  }
+
+  /** Restores saved contents. */
+  restore({ short, long }: HistoryContent): void {
+    this.#short.restore(short)
+    this.#long.restore(long)
+  }
+}
+
+/** Aggregates the values of the short intervals in a long one. */
+function aggregate(name: string, values: readonly (number | undefined)[]): number {
+  const known = values.filter((value) => value !== undefined)
+  return isPeak(name) ? Math.max(...known) : known.reduce((sum, value) => sum + value, 0) / known.length
+}

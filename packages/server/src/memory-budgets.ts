@@ -1,0 +1,60 @@
+import { MiB } from '@stratakv/core'
+import { ConfigValueError } from './config/errors.ts'
+import type { Config } from './config/keys.ts'
+import { formatSize } from './config/quantities.ts'
+
+/** The split of `memory-usage-limit` into budgets. Requests that would exceed a budget are rejected. */
+export interface MemoryBudgets {
+  readonly limitBytes: number
+  /**
+   * For responses, from when reads build them until clients have read them. When it is exhausted, large reads fail with
+   * ServerIsBusy, and connections that do not read their responses have new calls rejected and are eventually closed.
+   */
+  readonly maxResponseBytes: number
+  /** For the memory engine's keys and values. When it is nearly exhausted, new data is rejected as on a full disk. */
+  readonly maxMemoryEngineBytes: number
+  /** For caching recently used lock and write records. 0 with the memory engine, which is as fast as the cache. */
+  readonly maxRecordCacheBytes: number
+}
+
+/** Memory of a node without data: runtime, code and tables. Measured: 75 MiB; rounded up. */
+const baseBytes = MiB(128)
+/** Enough to build one 64 MiB response, the largest possible, while another is being sent. */
+const minResponseBudgetBytes = MiB(128)
+/** A larger budget would not help, because a single thread builds all responses. */
+const maxResponseBudgetBytes = MiB(256)
+/** Enough for about half a million keys. */
+const maxRecordCacheBudgetBytes = MiB(64)
+const defaultFraction = 0.75
+
+/**
+ * Splits `memory-usage-limit` into budgets. Pure. The remainder is headroom for incoming requests and uncollected
+ * garbage.
+ *
+ * @param machineBytes memory of the machine or container
+ * @throws ConfigValueError if the configured limit is too small for the fixed overhead and the response budget
+ */
+export function memoryBudgets(config: Config, machineBytes: number): MemoryBudgets {
+  const given = config['memory-usage-limit']
+  const isMemoryEngine = config['storage.engine'] === 'memory'
+  const cacheBytes = isMemoryEngine ? 0 : config['storage.block-cache.capacity']
+  const fixedBytes = baseBytes + cacheBytes + config['storage.scheduler-pending-write-threshold']
+  const minLimitBytes = fixedBytes + 2 * minResponseBudgetBytes
+  if (given !== 0 && given < minLimitBytes) {
+    throw new ConfigValueError(
+      'memory-usage-limit',
+      formatSize(given),
+      `at least ${formatSize(minLimitBytes)} with this storage.block-cache.capacity and storage.scheduler-pending-write-threshold (or reduce those)`,
+    )
+  }
+  // On a small machine the default is raised to the minimum, because a slow node is better than one that does not
+  // start.
+  const limitBytes = given === 0 ? Math.max(minLimitBytes, Math.floor(machineBytes * defaultFraction)) : given
+  const restBytes = limitBytes - fixedBytes
+  return {
+    limitBytes,
+    maxResponseBytes: Math.min(Math.max(Math.floor(restBytes / 4), minResponseBudgetBytes), maxResponseBudgetBytes),
+    maxMemoryEngineBytes: isMemoryEngine ? Math.floor(restBytes / 2) : 0,
+    maxRecordCacheBytes: isMemoryEngine ? 0 : Math.min(Math.floor(restBytes / 8), maxRecordCacheBudgetBytes),
+  }
+}

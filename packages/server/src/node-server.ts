@@ -1,0 +1,274 @@
+import {
+  type ClusterRecords,
+  checkArgument,
+  checkNoSurplus,
+  type HttpHandler,
+  is,
+  type MethodBinding,
+  type StoreId,
+  systemRandom,
+} from '@stratakv/core'
+import type { ClusterAccess } from '@stratakv/dashboard'
+import {
+  healthService,
+  type ReportUnexpected,
+  type RpcServer,
+  type ServerSecurity,
+  startRpcServer,
+} from '@stratakv/grpc'
+import { createMemoryClusterRecords } from '@stratakv/memory'
+import { type EmbeddedPlacementDriver, etcdRecords } from '@stratakv/pd-scheduler'
+import { ClusterToken } from './access/cluster-token.ts'
+import { dashboardUrl, portGate, reachableAddress } from './access/port-access.ts'
+import { remotePdQuery } from './cluster-access.ts'
+import { type ComposedNode, validComposedNode } from './composed-node.ts'
+import { dashboardPages } from './dashboard-pages.ts'
+import { dataHttp } from './data/data-http.ts'
+import { DrainWatch } from './drain-watch.ts'
+import { faultsHttp } from './faults/faults-http.ts'
+import type { NodeFaults } from './faults/node-faults.ts'
+import { flowHttp } from './flow-http.ts'
+import { type HistoryLocation, openHistory, type ServedHistory } from './history/open-history.ts'
+import { bound, graceMs, listen, servingLimits, unexpectedErrorLogger } from './listen.ts'
+import { locksHttp } from './locks-http.ts'
+import { storeLogLevelHttp } from './log/log-level-http.ts'
+import { metricsHttp } from './metrics-http.ts'
+import type { NodeProfiler } from './node-profiler.ts'
+import { channelSecurityOf, openNodeSecurity } from './node-security.ts'
+import { PdHttp } from './pd-http/pd-http.ts'
+import { openPdListener, type PdListenerDeps } from './pd-listener.ts'
+import { pprofHttp } from './pprof/pprof-http.ts'
+import { profilesHttp } from './profiles-http.ts'
+import type { PrometheusTelemetry } from './prometheus-telemetry.ts'
+import { regionHttp } from './region-http.ts'
+import { FaultyCalls } from './service/faulty-calls.ts'
+import { tikvService } from './service/tikv-service.ts'
+import { sharedProfilesHttp } from './shared-profiles.ts'
+import { openSlowLog, type ServedSlowLog } from './slow/slow-http.ts'
+import { statusListener } from './status-server.ts'
+
+/** The node's listen addresses, each as `host:port` with the bound port. */
+export interface Endpoints {
+  readonly store: string
+  /** With an external PD, the first of `pd.endpoints`. */
+  readonly pd: string
+  /** `undefined` if `server.status-addr` is empty. */
+  readonly status: string | undefined
+  /**
+   * The dashboard URL; `undefined` without a status server. It includes the cluster token if one is required, so show
+   * it only to operators.
+   */
+  readonly dashboard: string | undefined
+}
+
+export interface ServedNode {
+  readonly endpoints: Endpoints
+  close(): Promise<void>
+}
+
+export interface ServeNodeDeps {
+  readonly node: ComposedNode
+  /** Omit it with an external PD (`pd.endpoints`). */
+  readonly placementDriver?: EmbeddedPlacementDriver | undefined
+  /** Address of this node's member in a multi-member PD. Its port is already open. */
+  readonly memberAddress?: string | undefined
+  /** Returns the PD instance while this node's member is the leader. Default: `placementDriver`. */
+  readonly leaderPd?: (() => EmbeddedPlacementDriver | undefined) | undefined
+  /**
+   * Stores the cluster token. Default: the records of `placementDriver`. Without either, this node has its own token.
+   */
+  readonly records?: ClusterRecords | undefined
+  readonly telemetry: PrometheusTelemetry
+  /** Methods that other stores call on this one, such as `methods` of a `GrpcTransport`. */
+  readonly storeMethods?: readonly MethodBinding[] | undefined
+  /** @internal Created by StorageNode. If omitted, no faults are injected. */
+  readonly faults?: NodeFaults | undefined
+  /** @internal Where the metric history is saved. If omitted, it is not persisted. */
+  readonly historyLocation?: HistoryLocation | undefined
+  /** Omit it if the process is not profiled, or is profiled by another node. */
+  readonly profiler?: NodeProfiler | undefined
+  /** @internal The store that records the profiles of this process, if another one does. */
+  readonly recordingStore?: StoreId | undefined
+}
+
+const validDeps = is.having<Omit<ServeNodeDeps, 'faults' | 'historyLocation' | 'recordingStore'>>({
+  node: validComposedNode,
+  placementDriver: is.optional(is.implementing('EmbeddedPlacementDriver', 'setClientUrls', 'timestamps')),
+  memberAddress: is.optional(is.string),
+  leaderPd: is.optional(is.function),
+  records: is.optional(is.implementing('ClusterRecords', 'read', 'replace')),
+  telemetry: is.implementing('PrometheusTelemetry', 'exposition'),
+  storeMethods: is.optional(is.arrayOf(is.record)),
+  profiler: is.optional(is.implementing('NodeProfiler', 'close')),
+})
+
+/**
+ * Opens the configured ports (store, PD, status) and registers their addresses with PD. `close` terminates calls and
+ * closes the ports; the caller then closes the node and PD.
+ *
+ * @throws AddressTakenError with the config key, ListenError, SecurityFilesError, ConfigValueError. Nothing is left
+ * open then.
+ */
+export async function serveNode(deps: ServeNodeDeps, ...surplus: []): Promise<ServedNode> {
+  checkArgument('deps', deps, validDeps)
+  checkNoSurplus(1, surplus)
+  const { node, placementDriver } = deps
+  const { clock, config, logger } = node
+  const closers: (() => Promise<void>)[] = []
+  const close = async () => {
+    await Promise.all(closers.map((closer) => closer()))
+  }
+  const onUnexpectedError = unexpectedErrorLogger(logger)
+  const limits = servingLimits(config, node.responseQuota)
+  const records = deps.records ?? (placementDriver ? etcdRecords(placementDriver.etcd) : createMemoryClusterRecords())
+  const token = new ClusterToken({ records, clock, random: systemRandom() }, config['dashboard.token'])
+  try {
+    const security = await openNodeSecurity(config, logger)
+    const services = nodeServices(deps, onUnexpectedError)
+    closers.push(services.close)
+    const store = await listen('server.addr', config, (at) =>
+      startRpcServer({ clock, methods: services.store, security, onUnexpectedError }, { ...at, ...limits }),
+    )
+    closers.push(() => store.close(graceMs))
+    const pd =
+      placementDriver &&
+      (await openPdListener(
+        {
+          placementDriver,
+          clock,
+          telemetry: deps.telemetry,
+          profiler: () => deps.profiler,
+          security,
+          token,
+          onUnexpectedError,
+          logger,
+          faultInjection: services.faultInjection,
+        },
+        config,
+        limits,
+      ))
+    if (pd !== undefined) closers.push(() => pd.close())
+    const ownPd = pd?.address ?? deps.memberAddress
+    const pdAddresses = ownPd === undefined ? config['pd.endpoints'] : [config['embedded-pd.advertise-addr'] || ownPd]
+    const pdHttp = new PdHttp({ endpoints: pdAddresses, ...channelSecurityOf(config) })
+    const requestPlacementDriver = remotePdQuery(pdHttp)
+    const slow = openSlowLog(node)
+    closers.push(async () => slow.close())
+    const history =
+      config['server.status-addr'] === '' ? undefined : await openHistory(node, deps.telemetry, deps.historyLocation)
+    closers.push(async () => history?.close())
+    const status = await startStatus(deps, {
+      slow,
+      history,
+      security,
+      token,
+      requestPlacementDriver,
+      onUnexpectedError,
+    })
+    if (status !== undefined) closers.push(() => status.close(0))
+    const statusAddress = status && bound(config['server.status-addr'], status.port)
+    const endpoints: Endpoints = {
+      store: bound(config['server.addr'], store.port),
+      pd: pd?.address ?? deps.memberAddress ?? config['pd.endpoints'][0]!,
+      status: statusAddress,
+      dashboard: statusAddress && (await dashboardUrl(token, config, 'status', statusAddress)),
+    }
+    await node.announce({
+      address: config['server.advertise-addr'] || endpoints.store,
+      statusAddress: statusAddress === undefined ? '' : reachableAddress(config, 'status', statusAddress),
+    })
+    const drains = new DrainWatch({ clock, logger, pd: pdHttp }, node)
+    closers.push(async () => drains.close())
+    return { endpoints, close }
+  } catch (error) {
+    await close()
+    throw error
+  }
+}
+
+interface NodeServices {
+  readonly store: readonly MethodBinding[]
+  readonly faultInjection: PdListenerDeps['faultInjection']
+  /** Clears injected faults, so that shutdown does not wait for the calls that they block. */
+  close(): Promise<void>
+}
+
+/** The RPC methods that the store serves. */
+function nodeServices(deps: ServeNodeDeps, onUnexpectedError: ReportUnexpected): NodeServices {
+  const { node, faults } = deps
+  const { clock, storeId } = node
+  const faultyCalls =
+    faults &&
+    new FaultyCalls({
+      faults,
+      clock,
+      node: {
+        storeId,
+        raftEntryMaxBytes: node.config['raftstore.raft-entry-max-size'],
+        regionById: (id) => node.regions.find((region) => region.id === id),
+      },
+    })
+  const store = [
+    ...tikvService({ node, faultyCalls, onUnexpectedError }),
+    ...healthService(),
+    ...node.lockManager.methods,
+    ...node.resolvedTs.methods,
+    ...node.changeData.methods,
+  ]
+  return {
+    store: [...(faultyCalls?.storeMethods(store) ?? store), ...(deps.storeMethods ?? [])],
+    faultInjection: faults && faultyCalls && { faults, calls: faultyCalls },
+    async close() {
+      faults?.close()
+      faultyCalls?.close()
+    },
+  }
+}
+
+interface StatusDeps {
+  readonly security: ServerSecurity | undefined
+  readonly token: ClusterToken
+  readonly requestPlacementDriver: ClusterAccess['requestPlacementDriver']
+  readonly slow: ServedSlowLog
+  readonly history: ServedHistory | undefined
+  readonly onUnexpectedError: ReportUnexpected
+}
+
+async function startStatus(
+  { node, telemetry, faults, profiler, recordingStore, placementDriver, leaderPd }: ServeNodeDeps,
+  { security, token, requestPlacementDriver, slow, history, onUnexpectedError }: StatusDeps,
+): Promise<RpcServer | undefined> {
+  const { clock, config, liveConfig, responseQuota } = node
+  if (config['server.status-addr'] === '') return undefined
+  const locks = locksHttp(clock, node.lockManager, node.storedLocks)
+  const flow = flowHttp(node.flowControl?.controller)
+  const profiles =
+    recordingStore === undefined
+      ? profilesHttp(profiler && (async () => (await profiler.get()).profiles))
+      : sharedProfilesHttp(recordingStore)
+  const pprof = pprofHttp({ clock, telemetry, profiler: () => profiler }, { defaultFormat: 'image' })
+  const region = regionHttp(node)
+  const logLevel = storeLogLevelHttp(node.logger)
+  const faultRules = faults && faultsHttp(faults)
+  const dashboard = dashboardPages({ requestPlacementDriver, token, clock, data: dataHttp(node) }, config)
+  const extraRoutes: HttpHandler = (request) =>
+    locks(request) ??
+    flow(request) ??
+    slow.http(request) ??
+    history?.http(request) ??
+    profiles(request) ??
+    pprof(request) ??
+    region(request) ??
+    logLevel(request) ??
+    faultRules?.(request) ??
+    dashboard(request)
+  const gate = portGate({ token, clock, security }, config, 'status')
+  const metrics = metricsHttp({ clock, telemetry, placementDriver: leaderPd ?? (() => placementDriver) })
+  const http1 = statusListener({ metrics, config: liveConfig, gate, extraRoutes, onUnexpectedError })
+  return listen('server.status-addr', config, (at) =>
+    startRpcServer(
+      { clock, methods: [], http1, http1AllowsUnauthenticated: true, security, onUnexpectedError },
+      { ...at, ...servingLimits(config, responseQuota) },
+    ),
+  )
+}

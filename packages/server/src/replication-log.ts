@@ -1,0 +1,73 @@
+import type { Clock, StoreId, Timer } from '@stratakv/core'
+import type { EmbeddedPlacementDriver, ReplicationProgress } from '@stratakv/pd-scheduler'
+import type { Logger } from './log/logger.ts'
+
+/** Produces log messages about the progress of replication and store removal. Each change is reported once. */
+export class ReplicationMessages {
+  #lastReplicaMessage = ''
+  readonly #removing = new Map<StoreId, number>()
+
+  /** The messages about everything that has changed since the last call. */
+  next(progress: ReplicationProgress): string[] {
+    return [...this.#ofReplicas(progress), ...this.#ofStores(progress)]
+  }
+
+  #ofReplicas({ regionCount, replicatedCount, voterCount }: ReplicationProgress): string[] {
+    const isComplete = replicatedCount === regionCount
+    if (isComplete && this.#lastReplicaMessage === '') return []
+    const text = isComplete
+      ? `all ${regionCount} regions have ${voterCount} replicas`
+      : `replication in progress: ${replicatedCount} of ${regionCount} regions have ${voterCount}`
+    const isNew = text !== this.#lastReplicaMessage
+    this.#lastReplicaMessage = isComplete ? '' : text
+    return isNew ? [text] : []
+  }
+
+  #ofStores({ draining }: ReplicationProgress): string[] {
+    const messages: string[] = []
+    for (const storeId of [...this.#removing.keys()]) {
+      if (draining.some((store) => store.storeId === storeId)) continue
+      this.#removing.delete(storeId)
+      messages.push(`store ${storeId} is no longer being removed: the removal has finished or was canceled`)
+    }
+    for (const { storeId, replicaCount } of draining) {
+      if (this.#removing.get(storeId) === replicaCount) continue
+      this.#removing.set(storeId, replicaCount)
+      messages.push(`removing store ${storeId}, remaining replicas: ${replicaCount}`)
+    }
+    return messages
+  }
+}
+
+export interface ReplicationReporterDeps {
+  readonly placementDriver: Pick<EmbeddedPlacementDriver, 'replication'>
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+/** Checks are infrequent, because each one visits every region. */
+const checkIntervalMs = 10_000
+
+/** Periodically logs a PD's {@link ReplicationMessages} until `close`. */
+export class ReplicationReporter {
+  readonly #deps: ReplicationReporterDeps
+  readonly #messages = new ReplicationMessages()
+  #timer: Timer | undefined
+
+  constructor(deps: ReplicationReporterDeps) {
+    this.#deps = deps
+    this.#schedule()
+  }
+
+  close(): void {
+    this.#timer?.cancel()
+  }
+
+  #schedule(): void {
+    const { clock, logger, placementDriver } = this.#deps
+    this.#timer = clock.after(checkIntervalMs, () => {
+      for (const text of this.#messages.next(placementDriver.replication())) logger.info(text)
+      this.#schedule()
+    })
+  }
+}

@@ -1,0 +1,114 @@
+import type { Clock, Instant, Timer } from '@stratakv/core'
+
+/** Rate limit for resolved timestamps over all regions. With many regions, each advances less often. */
+const maxResolvedPerSecond = 50_000
+/** Interval between steps right after a write. A shorter one would cost writers more than subscribers gain. */
+const minIntervalMs = 5
+
+export interface AdvanceScheduleOptions {
+  /** `cdc.min-ts-interval`: the interval between steps while there are no writes. */
+  readonly idleIntervalMs: number
+}
+
+/**
+ * Decides when to advance the resolved timestamps of subscribed regions. Ordered streams buffer a change until a
+ * resolved timestamp passes it, so the interval drops to its minimum after a write and then doubles up to the idle
+ * interval.
+ *
+ * A single early step is not enough: an earlier write that is still in flight can hold the timestamp below the change.
+ */
+export class AdvanceSchedule {
+  readonly #idleIntervalMs: number
+  #delayMs: number
+  #endedAt: Instant
+
+  constructor(now: Instant, { idleIntervalMs }: AdvanceScheduleOptions) {
+    this.#idleIntervalMs = idleIntervalMs
+    this.#delayMs = idleIntervalMs
+    this.#endedAt = now
+  }
+
+  /** Called when a subscriber is waiting for a resolved timestamp. */
+  expedite(): void {
+    this.#delayMs = Math.min(minIntervalMs, this.#idleIntervalMs)
+  }
+
+  onStepStart(): void {
+    this.#delayMs = Math.min(this.#delayMs * 2, this.#idleIntervalMs)
+  }
+
+  onStepEnd(now: Instant): void {
+    this.#endedAt = now
+  }
+
+  /** When the next step should begin. Can be in the past. */
+  nextAt(regionCount: number): Instant {
+    return this.#endedAt + Math.max(this.#delayMs, (regionCount * 1000) / maxResolvedPerSecond)
+  }
+}
+
+export interface ResolvedTsAdvancerOptions extends AdvanceScheduleOptions {
+  regionCount(): number
+  step(): Promise<void>
+  onError(error: unknown): void
+}
+
+/** Periodically advances the resolved timestamps of subscribed regions. */
+export class ResolvedTsAdvancer {
+  readonly #clock: Clock
+  readonly #options: ResolvedTsAdvancerOptions
+  readonly #schedule: AdvanceSchedule
+  #isRunning = false
+  #isStepping = false
+  #timer: Timer | undefined
+  #timerAt: Instant = 0
+
+  constructor(clock: Clock, options: ResolvedTsAdvancerOptions) {
+    this.#clock = clock
+    this.#options = options
+    this.#schedule = new AdvanceSchedule(clock.now(), options)
+  }
+
+  start(): void {
+    this.#isRunning = true
+    this.#scheduleNext()
+  }
+
+  stop(): void {
+    this.#isRunning = false
+    this.#timer?.cancel()
+    this.#timer = undefined
+  }
+
+  /** Called when a subscriber is waiting for a resolved timestamp. Cheap enough to call for every write. */
+  expedite(): void {
+    this.#schedule.expedite()
+    this.#scheduleNext()
+  }
+
+  /** Sets the timer, unless it already fires early enough. A running step sets it when it finishes. */
+  #scheduleNext(): void {
+    if (!this.#isRunning || this.#isStepping) return
+    const at = this.#schedule.nextAt(this.#options.regionCount())
+    if (this.#timer !== undefined) {
+      if (this.#timerAt <= at) return
+      this.#timer.cancel()
+    }
+    this.#timerAt = at
+    this.#timer = this.#clock.after(Math.max(0, at - this.#clock.now()), () => void this.#step())
+  }
+
+  async #step(): Promise<void> {
+    this.#timer = undefined
+    this.#isStepping = true
+    this.#schedule.onStepStart()
+    try {
+      await this.#options.step()
+    } catch (error) {
+      this.#options.onError(error)
+    }
+    this.#isStepping = false
+    this.#schedule.onStepEnd(this.#clock.now())
+    this.#scheduleNext()
+  }
+}

@@ -1,0 +1,278 @@
+import type { KeyMode } from '@stratakv/api-v2'
+import {
+  type ChangeCapture,
+  ChangeQueue,
+  ChangesUnreadableError,
+  type Subscription,
+  type SubscriptionId,
+} from '@stratakv/change-feed'
+import {
+  type ApiVersion,
+  type ByteQuota,
+  type Clock,
+  type ClusterId,
+  compareBytes,
+  emptyBytes,
+  type KeyRange,
+  type RegionId,
+  RegionNotFoundError,
+  RpcStatusError,
+  type RpcStream,
+  rpcStatus,
+  ServerIsBusyError,
+  type StrataError,
+  type Timer,
+} from '@stratakv/core'
+import { decodeKey, MvccCorruptionError } from '@stratakv/mvcc'
+import type * as cdcpb from '@stratakv/proto/cdcpb'
+import { ChangeDataRequest_KvAPI as KvApi } from '@stratakv/proto/cdcpb'
+import { ExtraOp } from '@stratakv/proto/kvrpcpb'
+import { DuplicateSubscriptionError, KvApiNotServedError, WrongClusterError } from './errors.ts'
+import { eventMessages, maxMessageBytes } from './event-message.ts'
+import { type StreamFeatures, streamFeatures } from './stream-features.ts'
+
+export interface EventFeedDeps {
+  readonly clock: Clock
+  readonly clusterId: ClusterId
+  apiVersion(): ApiVersion
+  readonly capture: Pick<ChangeCapture, 'subscribe'>
+  /** `cdc.sink-memory-quota`, shared by all streams of the store. */
+  readonly memory: ByteQuota
+  /** Called for logging when a subscription ends with an error. */
+  readonly onEnded: (regionId: RegionId, error: StrataError, peer: string) => void
+  /** Called when a client has changes from other stores and is waiting for this store's resolved timestamp. */
+  readonly onWaiting: () => void
+}
+
+export type ChangeDataStream = RpcStream<cdcpb.ChangeDataRequest, cdcpb.ChangeDataEvent>
+
+/** A stream is aborted if its client reads nothing for this long while events are pending. TiKV also uses 5 minutes. */
+const stallTimeoutMs = 5 * 60 * 1000
+/** Maximum number of subscriptions per stream, which is more than a store has regions. */
+const maxSubscriptions = 65_536
+/** With this many unsent events, the stream stops reading requests. */
+const pauseThresholdEvents = 4096
+/** The share of the memory quota that one slow stream may use. */
+const maxQuotaShare = 1 / 2
+/**
+ * How long rows are buffered for batching, because one message per write would cost more than the write. Ordered
+ * subscribers wait for the next resolved timestamp anyway, which flushes the rows.
+ */
+const batchDelayMs = 5
+
+const kvApiNames: Readonly<Record<number, string>> = { [KvApi.RawKV]: 'RawKV', [KvApi.TxnKV]: 'TxnKV' }
+
+/** Serves one stream of a subscriber: its requests, and the events of all its regions. (TiKV `components/cdc/src/service.rs`.) */
+export class EventFeed {
+  readonly #deps: EventFeedDeps
+  readonly #stream: ChangeDataStream
+  readonly #isMultiplexed: boolean
+  readonly #isOpenedBeforeV2: boolean
+  readonly #queue: ChangeQueue
+  /** Keyed by {@link nameOf}. An ended subscription stays until its last event is sent. */
+  readonly #subscriptions = new Map<string, Subscription>()
+  /** Determined by the first request. */
+  #features: StreamFeatures | undefined
+  #isFlushing = false
+  #isBlocked = false
+  #isClosed = false
+  #stallTimer: Timer | undefined
+  /** Flushes the buffered rows. */
+  #batchTimer: Timer | undefined
+
+  constructor(deps: EventFeedDeps, stream: ChangeDataStream, isMultiplexed: boolean) {
+    this.#deps = deps
+    this.#stream = stream
+    this.#isMultiplexed = isMultiplexed
+    this.#isOpenedBeforeV2 = deps.apiVersion().name !== 'V2'
+    this.#queue = new ChangeQueue({
+      total: deps.memory,
+      maxStreamBytes: deps.memory.limitBytes * maxQuotaShare,
+      onEvent: (when) => this.#schedule(when),
+    })
+    stream.onMessage((request) => this.#receive(request))
+    stream.onHalfClose(() => {
+      this.close()
+      stream.end()
+    })
+    stream.onDrain(() => this.#drained())
+    stream.signal.addEventListener('abort', () => this.close(), { once: true })
+  }
+
+  /** Ends all subscriptions, and sends nothing more. Idempotent. */
+  close(): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#stallTimer?.cancel()
+    this.#batchTimer?.cancel()
+    // Close the queue first, or each subscription would scan it for its own events.
+    this.#queue.close()
+    for (const subscription of this.#subscriptions.values()) subscription.end()
+  }
+
+  #receive(request: cdcpb.ChangeDataRequest): void {
+    // After closing, the transport may still deliver messages that were in flight.
+    if (this.#isClosed) return
+    if (request.requestId === Number.MAX_SAFE_INTEGER) {
+      // The decoder clamps larger ids to this value, so the original id is lost and no response could be matched.
+      this.#fail(new RpcStatusError(rpcStatus.invalidArgument, 'request ids must be less than 2^53 - 1'))
+      return
+    }
+    this.#features ??= streamFeatures(request.header?.ticdcVersion ?? '', this.#isMultiplexed)
+    if (request.request?.case === 'deregister') this.#deregister(request)
+    // TiKV ignores transaction status notifications too.
+    else if (request.request?.case !== 'notifyTxnStatus') this.#register(request)
+    // Every request can add an event, so stop reading requests while the client is not reading events.
+    if (this.#isBlocked && this.#queue.eventCount >= pauseThresholdEvents) this.#stream.pause()
+  }
+
+  #register(request: cdcpb.ChangeDataRequest): void {
+    const { regionId, requestId, regionEpoch } = request
+    const rejection = this.#validate(request)
+    if (rejection !== undefined) {
+      this.#queue.push({ type: 'ended', subscription: { regionId, requestId }, error: rejection })
+      return
+    }
+    const subscription = this.#deps.capture.subscribe(
+      {
+        regionId,
+        requestId,
+        epoch: { confVer: regionEpoch?.confVer ?? 0, version: regionEpoch?.version ?? 0 },
+        checkpoint: request.checkpointTs,
+        mode: this.#deps.apiVersion().name === 'V2' ? modeOf(request.kvApi) : 'transactional',
+        range: requestedRange(request),
+        includeOldValues: request.extraOp === ExtraOp.ReadOldValue,
+      },
+      this.#queue,
+    )
+    this.#subscriptions.set(nameOf(request), subscription)
+  }
+
+  #validate(request: cdcpb.ChangeDataRequest): StrataError | undefined {
+    const { regionId, header, kvApi } = request
+    const { clusterId, apiVersion } = this.#deps
+    const requestClusterId = header?.clusterId ?? 0n
+    if (this.#features?.sendsClusterId && requestClusterId !== clusterId)
+      return new WrongClusterError(clusterId, requestClusterId)
+    if (kvApi !== KvApi.TiDB && (apiVersion().name !== 'V2' || kvApiNames[kvApi] === undefined)) {
+      return new KvApiNotServedError(kvApiNames[kvApi] ?? `API ${kvApi}`)
+    }
+    if (kvApi === KvApi.TiDB && apiVersion().name === 'V2' && !overlapsTidbKeys(requestedRange(request))) {
+      return new KvApiNotServedError('API V1 keys outside the ranges of TiDB')
+    }
+    const existing = this.#subscriptions.get(nameOf(request))
+    if (existing !== undefined && !existing.isEnded) return new DuplicateSubscriptionError(regionId)
+    if (this.#subscriptions.size >= maxSubscriptions) {
+      return new ServerIsBusyError(`the stream has reached the limit of ${maxSubscriptions} subscriptions`)
+    }
+    return undefined
+  }
+
+  /**
+   * Ends one subscription or, without a region id, all subscriptions of a request. As in TiKV, the client gets
+   * `region_not_found` for each.
+   */
+  #deregister({ regionId, requestId }: cdcpb.ChangeDataRequest): void {
+    // Our own client uses ids 0/0 to request a resolved timestamp early. They match no subscription, because request
+    // ids start at 1.
+    if (regionId === 0 && requestId === 0) this.#deps.onWaiting()
+    for (const subscription of this.#subscriptions.values()) {
+      const { request } = subscription
+      if (request.requestId !== requestId || (regionId !== 0 && request.regionId !== regionId)) continue
+      if (subscription.isEnded) continue
+      this.#queue.drop(request)
+      subscription.end(new RegionNotFoundError(request.regionId))
+    }
+  }
+
+  /** Batches the events of one event-loop iteration. */
+  #schedule(when: 'soon' | 'now'): void {
+    if (this.#isFlushing) return
+    if (when === 'soon') {
+      this.#batchTimer ??= this.#deps.clock.after(batchDelayMs, () => this.#flush())
+      return
+    }
+    this.#isFlushing = true
+    queueMicrotask(() => {
+      this.#isFlushing = false
+      this.#flush()
+    })
+  }
+
+  #flush(): void {
+    this.#batchTimer?.cancel()
+    this.#batchTimer = undefined
+    if (this.#isOpenedBeforeV2 && this.#deps.apiVersion().name === 'V2') {
+      // Applications now write to keyspaces, so the stream would keep advancing without their changes.
+      this.#fail(new RpcStatusError(rpcStatus.failedPrecondition, 'the store has migrated to API V2: subscribe again'))
+    }
+    while (!this.#isClosed && !this.#isBlocked && this.#queue.eventCount > 0) {
+      const events = this.#queue.shift(maxMessageBytes)
+      for (const event of events) if (event.type === 'ended') this.#ended(event.subscription, event.error)
+      if (this.#isClosed) return
+      for (const message of eventMessages(events, this.#features!)) {
+        if (!this.#stream.write(message)) this.#isBlocked = true
+      }
+    }
+    if (this.#isBlocked && !this.#isClosed)
+      this.#stallTimer ??= this.#deps.clock.after(stallTimeoutMs, () => this.#abortStalled())
+  }
+
+  #ended(name: SubscriptionId, error: StrataError): void {
+    this.#deps.onEnded(name.regionId, error, this.#stream.peer)
+    // The protocol has no event for this, and clients retry every region error forever.
+    if (error instanceof ChangesUnreadableError) this.#fail(new RpcStatusError(rpcStatus.dataLoss, error.message))
+    if (this.#subscriptions.get(nameOf(name))?.isEnded) this.#subscriptions.delete(nameOf(name))
+  }
+
+  #drained(): void {
+    this.#isBlocked = false
+    this.#stallTimer?.cancel()
+    this.#stallTimer = undefined
+    this.#stream.resume()
+    this.#flush()
+  }
+
+  /** Aborts the stream of a client that has stopped reading. */
+  #abortStalled(): void {
+    this.#stallTimer = undefined
+    if (this.#queue.eventCount > 0)
+      this.#fail(new RpcStatusError(rpcStatus.aborted, 'the client has stopped reading CDC events'))
+  }
+
+  #fail(error: RpcStatusError): void {
+    if (this.#isClosed) return
+    this.close()
+    this.#stream.fail(error)
+  }
+}
+
+function nameOf({ regionId, requestId }: SubscriptionId): string {
+  return `${requestId} ${regionId}`
+}
+
+function modeOf(kvApi: number): KeyMode {
+  if (kvApi === KvApi.RawKV) return 'raw'
+  return kvApi === KvApi.TxnKV ? 'txn' : 'tidb'
+}
+
+/** With API V2, only keys that begin with `m` or `t` are outside all keyspaces. */
+function overlapsTidbKeys({ start, end }: KeyRange): boolean {
+  return [0x6d, 0x74].some(
+    (byte) => (start[0] ?? 0) <= byte && (end.length === 0 || compareBytes(Uint8Array.of(byte), end) < 0),
+  )
+}
+
+/** The request's range as user keys. As in TiKV, it is unbounded if a bound is not a validly encoded key. */
+function requestedRange({ startKey, endKey }: cdcpb.ChangeDataRequest): KeyRange {
+  try {
+    return { start: decodedBound(startKey), end: decodedBound(endKey) }
+  } catch (error) {
+    if (error instanceof MvccCorruptionError) return { start: emptyBytes, end: emptyBytes }
+    throw error
+  }
+}
+
+function decodedBound(key: Uint8Array): Uint8Array {
+  return key.length === 0 ? key : decodeKey(key)
+}

@@ -1,0 +1,44 @@
+import { RpcStatusError, rpcStatus } from '@stratakv/core'
+
+/** The protocol features that a stream's client supports. (TiKV `components/cdc/src/service.rs`.) */
+export interface StreamFeatures {
+  /** Resolved timestamps of many regions are batched in one message. Older clients get an event for each region. */
+  readonly batchesResolved: boolean
+  /** The client sends its cluster id. */
+  readonly sendsClusterId: boolean
+  /** Resolved timestamps are tagged with their request id. */
+  readonly isMultiplexed: boolean
+}
+
+const multiplexing = 'stream-multiplexing'
+
+/** @param ticdcVersion from the first request; a client without a version is treated as the oldest one */
+export function streamFeatures(ticdcVersion: string, isMultiplexed: boolean): StreamFeatures {
+  return {
+    batchesResolved: isAtLeast(ticdcVersion, 4, 0, 8),
+    sendsClusterId: isAtLeast(ticdcVersion, 5, 3, 0),
+    isMultiplexed,
+  }
+}
+
+/**
+ * Parses the comma-separated `features` header of EventFeedV2.
+ * @returns whether the stream is multiplexed
+ * @throws RpcStatusError UNIMPLEMENTED for an unknown feature
+ */
+export function requestedFeatures(header: string | undefined): boolean {
+  const names = (header ?? '').split(',').map((name) => name.trim())
+  const unknown = names.filter((name) => name !== '' && name !== multiplexing)
+  if (unknown.length > 0) throw new RpcStatusError(rpcStatus.unimplemented, unknown.join(','))
+  return names.includes(multiplexing)
+}
+
+function isAtLeast(version: string, ...minimum: readonly number[]): boolean {
+  const [, ...parts] = /^v?(\d+)\.(\d+)\.(\d+)/.exec(version) ?? []
+  if (parts.length === 0) return false
+  for (const [at, expected] of minimum.entries()) {
+    const difference = Number(parts[at]) - expected
+    if (difference !== 0) return difference > 0
+  }
+  return true
+}

@@ -1,0 +1,54 @@
+import { type Clock, type MethodBinding, RpcStatusError, rpcStatus, streaming, unary } from '@stratakv/core'
+import type { DeadlockDetector, WaiterManager } from '@stratakv/pessimistic-lock'
+import { deadlockMethods, tikvMethods } from '@stratakv/proto'
+import * as deadlock from '@stratakv/proto/deadlock'
+import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
+import { deadlockToMessage, edgeToMessage, requestFromMessage } from './deadlock-messages.ts'
+
+/**
+ * Serves `deadlock.Deadlock`, which stores and TiDB use for deadlock detection, and `GetLockWaitInfo`, which lists this
+ * store's lock waits.
+ */
+export function deadlockService(
+  clock: Clock,
+  detector: DeadlockDetector,
+  waits: WaiterManager,
+): readonly MethodBinding[] {
+  return [
+    streaming(deadlockMethods.detect, (stream) => {
+      const rejectNotLeader = () =>
+        stream.fail(new RpcStatusError(rpcStatus.failedPrecondition, 'this store does not lead the first region'))
+      stream.onHalfClose(() => stream.end())
+      stream.onDrain(() => {})
+      let hasEnded = false
+      stream.onMessage((message) => {
+        if (hasEnded) return
+        if (!detector.isLeader) {
+          hasEnded = true
+          rejectNotLeader()
+          return
+        }
+        const request = requestFromMessage(message)
+        if (request === undefined) {
+          hasEnded = true
+          const detail = `deadlock request of type ${message.tp} is not supported: send an entry, a known type and no replace_locks_by_keys`
+          stream.fail(new RpcStatusError(rpcStatus.invalidArgument, detail))
+          return
+        }
+        const found = detector.serve(request)
+        if (found !== undefined) stream.write(deadlockToMessage(found))
+      })
+    }),
+    unary(deadlockMethods.getWaitForEntries, () =>
+      deadlock.WaitForEntriesResponse.create({ entries: detector.edges.map(edgeToMessage) }),
+    ),
+    unary(tikvMethods.getLockWaitInfo, () =>
+      kvrpcpb.GetLockWaitInfoResponse.create({
+        entries: waits.running.map(({ edge, startedAt }) => ({
+          ...edgeToMessage(edge),
+          waitTime: Math.round(clock.now() - startedAt),
+        })),
+      }),
+    ),
+  ]
+}

@@ -1,0 +1,98 @@
+import {
+  AssertionError,
+  ClosedError,
+  EngineCorruptionError,
+  EnginePoisonedError,
+  FileIoError,
+  isPromise,
+  type MaybePromise,
+  NoSpaceError,
+  RegionError,
+  RpcStatusError,
+  rpcStatus,
+  StrataError,
+  WriteOutcomeUnknownError,
+} from '@stratakv/core'
+import { DefaultNotFoundError, MvccCorruptionError } from '@stratakv/mvcc'
+import * as errorpb from '@stratakv/proto/errorpb'
+import { regionErrorToMessage } from './region-error-message.ts'
+
+/** Builds the error responses of one command. */
+export interface ErrorResponses<Res> {
+  /** The response for a region error. */
+  region(error: errorpb.Error): Res
+  /** The response for any other storage error. */
+  command(error: unknown): Res
+}
+
+/**
+ * Error responses for a message with a region error field and an error string. `empty` creates a message with neither
+ * set.
+ */
+export function stringErrorResponses<Res extends { regionError: errorpb.Error | undefined; error: string }>(
+  empty: () => Res,
+): ErrorResponses<Res> {
+  return {
+    region: (regionError) => ({ ...empty(), regionError }),
+    command: (error) => ({ ...empty(), error: error instanceof Error ? error.message : String(error) }),
+  }
+}
+
+/**
+ * Runs a command and maps its errors to responses. The gRPC call itself fails only if any response would mislead the
+ * client.
+ */
+export type RunCommand = <Res>(errorResponses: ErrorResponses<Res>, run: () => MaybePromise<Res>) => MaybePromise<Res>
+
+/** Reports an internal error, such as data corruption, to the operator. The client still gets its response. */
+export type ReportInternalError = (error: unknown) => void
+
+export function createCommandRunner(report: ReportInternalError): RunCommand {
+  return <Res>(errorResponses: ErrorResponses<Res>, run: () => MaybePromise<Res>) => {
+    const onError = (error: unknown): Res => {
+      if (error instanceof RegionError) return errorResponses.region(regionErrorToMessage(error))
+      // client-go matches this message and retries later or on another store.
+      if (error instanceof ClosedError)
+        return errorResponses.region(errorpb.Error.create({ message: 'TiKV is Closing' }))
+      if (error instanceof RpcStatusError) throw error
+      if (error instanceof WriteOutcomeUnknownError) {
+        if (error.cause !== undefined && isInternalError(error.cause)) report(error.cause)
+        throw undeterminedStatus(error)
+      }
+      if (isInternalError(error)) report(error)
+      // A disk error is unrelated to the key, so it fails the call instead of becoming a key error.
+      if (error instanceof FileIoError) throw new RpcStatusError(rpcStatus.unknown, error.message, { cause: error })
+      return errorResponses.command(error)
+    }
+    try {
+      const result = run()
+      return isPromise(result) ? result.catch(onError) : result
+    } catch (error) {
+      return onError(error)
+    }
+  }
+}
+
+/**
+ * The gRPC status for a write with an undetermined outcome. The call must fail, because client-go treats a key error as
+ * a failed commit and a region error as an unprocessed one (client-go `txnkv/transaction/commit.go`).
+ */
+function undeterminedStatus(error: WriteOutcomeUnknownError): RpcStatusError {
+  const status = error.reason === 'deadline' ? rpcStatus.deadlineExceeded : rpcStatus.unknown
+  return new RpcStatusError(status, error.message, { cause: error })
+}
+
+const internalErrors = [
+  AssertionError,
+  DefaultNotFoundError,
+  EngineCorruptionError,
+  EnginePoisonedError,
+  FileIoError,
+  MvccCorruptionError,
+  NoSpaceError,
+] as const
+
+/** True for errors caused by the disk, data corruption or a bug. No request, however malformed, can cause them. */
+function isInternalError(error: unknown): boolean {
+  return !(error instanceof StrataError) || internalErrors.some((kind) => error instanceof kind)
+}

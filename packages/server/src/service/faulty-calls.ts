@@ -1,0 +1,179 @@
+import {
+  type Clock,
+  chain,
+  emptyBytes,
+  isPromise,
+  type MaybePromise,
+  type MethodBinding,
+  type MethodDefinition,
+  RpcStatusError,
+  rpcStatus,
+  streaming,
+  type Timer,
+  unary,
+} from '@stratakv/core'
+import { pdMethods, tikvMethods } from '@stratakv/proto'
+import type { Context } from '@stratakv/proto/kvrpcpb'
+import { burnCpu } from '../faults/cpu-burn.ts'
+import type { CallAction, FaultableMethod } from '../faults/fault-table.ts'
+import type { FrozenGate } from '../faults/frozen-gate.ts'
+import type { NodeFaults } from '../faults/node-faults.ts'
+import type { Command } from './commands.ts'
+import { FaultyStream } from './faulty-stream.ts'
+import { type InjectingNode, injectedError } from './injected-error.ts'
+import { regionErrorToMessage } from './region-error-message.ts'
+
+/**
+ * The methods that fault rules can target. BatchCommands is not among them, because rules apply to each command in it.
+ */
+export function faultableMethods(): readonly FaultableMethod[] {
+  const commands = Object.values(tikvMethods).filter(({ kind }) => kind === 'unary')
+  return [
+    ...commands.map(({ path }) => ({ path: path.slice(1), isCommand: true })),
+    ...Object.values(pdMethods).map(({ path }) => ({ path: path.slice(1), isCommand: false })),
+  ]
+}
+
+export interface FaultyCallsDeps {
+  readonly faults: NodeFaults
+  readonly clock: Clock
+  readonly node: InjectingNode
+}
+
+/** Applies a node's fault rules to its RPC methods, for both network and in-process calls. */
+export class FaultyCalls {
+  readonly #faults: NodeFaults
+  readonly #clock: Clock
+  readonly #node: InjectingNode
+  /** Pending delays. The transport limits the number of calls, and so the size of this map. */
+  readonly #delays = new Map<Timer, () => void>()
+
+  constructor(deps: FaultyCallsDeps) {
+    this.#faults = deps.faults
+    this.#clock = deps.clock
+    this.#node = deps.node
+  }
+
+  /**
+   * Wraps a command so that the rules for `method` apply to it. The result serves unary calls and BatchCommands alike.
+   */
+  command<Req, Res>(method: MethodDefinition<Req, Res>, run: Command<Req, Res>): Command<Req, Res> {
+    const path = method.path.slice(1)
+    return (request, call) => {
+      const context = contextOf(request)
+      const action = this.#faults.decideCall(path, context?.regionId)
+      if (action === undefined) return run(request, call)
+      switch (action.fault) {
+        case 'delay':
+          return this.delay(action.delayMs).then(() => run(request, call))
+        case 'burn':
+          burnCpu(this.#clock, action.delayMs)
+          return run(request, call)
+        case 'drop':
+          return neverRespond()
+        case 'drop-response':
+          return settled(() => run(request, call)).then(neverRespond)
+        case 'undetermined': {
+          const executed = action.isExecuted ? settled(() => run(request, call)) : Promise.resolve()
+          return executed.then(() => {
+            throw statusOf(action)
+          })
+        }
+        case 'unavailable':
+          throw statusOf(action)
+        default: {
+          const regionError = regionErrorToMessage(injectedError(action.fault, context, this.#node))
+          // Decoding no bytes gives a response in which no field is set.
+          return { ...method.response.decode(emptyBytes), regionError }
+        }
+      }
+    }
+  }
+
+  /** The store's methods, which wait while the store is frozen. Their commands must already be wrapped by {@link command}. */
+  storeMethods(bindings: readonly MethodBinding[]): MethodBinding[] {
+    const gate = this.#faults.gates.store
+    return bindings.map((binding) =>
+      binding.style === 'unary'
+        ? unary(binding.method, gated(gate, binding.handle))
+        : streaming(binding.method, (stream) => binding.handle(new FaultyStream(stream, { gate }))),
+    )
+  }
+
+  /** Wraps PD's methods so that the rules apply to them and they block while PD is frozen. */
+  placementDriverMethods(bindings: readonly MethodBinding[]): MethodBinding[] {
+    const gate = this.#faults.gates.pd
+    return bindings.map((binding) => {
+      const { method } = binding
+      if (binding.style === 'unary') {
+        return unary(method, gated(gate, this.command(method, binding.handle)))
+      }
+      const path = method.path.slice(1)
+      const rules = {
+        decide: () => this.#faults.decideCall(path, undefined),
+        delay: (delayMs: number) => this.delay(delayMs),
+        burn: (burnMs: number) => burnCpu(this.#clock, burnMs),
+        statusOf,
+      }
+      return streaming(method, (stream) => binding.handle(new FaultyStream(stream, { gate, rules })))
+    })
+  }
+
+  /** Resolves after `delayMs`, or when the node closes. */
+  delay(delayMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.#clock.after(delayMs, () => {
+        this.#delays.delete(timer)
+        resolve()
+      })
+      this.#delays.set(timer, resolve)
+    })
+  }
+
+  /** Cancels all delays, because shutdown waits for in-flight calls. */
+  close(): void {
+    for (const [timer, resolve] of this.#delays) {
+      timer.cancel()
+      resolve()
+    }
+    this.#delays.clear()
+  }
+}
+
+/** Wraps a handler so that it waits for the gate twice: before it runs, and before its response is sent. */
+export function gated<Parameters extends unknown[], Res>(
+  gate: FrozenGate,
+  handle: (...parameters: Parameters) => MaybePromise<Res>,
+): (...parameters: Parameters) => MaybePromise<Res> {
+  const holdResponse = (result: Res): MaybePromise<Res> =>
+    gate.isFrozen ? gate.whenThawed().then(() => result) : result
+  return (...parameters) => {
+    const run = () => chain(handle(...parameters), holdResponse)
+    return gate.isFrozen ? gate.whenThawed().then(run) : run()
+  }
+}
+
+function contextOf(request: unknown): Context | undefined {
+  return (request as { readonly context?: Context }).context
+}
+
+function statusOf(action: CallAction): RpcStatusError {
+  return action.fault === 'undetermined'
+    ? new RpcStatusError(rpcStatus.unknown, `fault rule ${action.ruleId}: the outcome is undetermined`)
+    : new RpcStatusError(rpcStatus.unavailable, `fault rule ${action.ruleId}: the store is unavailable`)
+}
+
+/** Never settles. The client waits until its own deadline, as when a response is lost. */
+function neverRespond(): Promise<never> {
+  return new Promise(() => {})
+}
+
+/** Resolves when `run` has ended, even if it failed. */
+async function settled(run: () => MaybePromise<unknown>): Promise<void> {
+  try {
+    const result = run()
+    if (isPromise(result)) await result
+  } catch {
+    // The error would have been the response, which is dropped.
+  }
+}

@@ -1,0 +1,35 @@
+import type { KvContext, LogIndex, MaybePromise, ReplicaRead } from '@stratakv/core'
+import { encodeKey, KeyIsLockedError } from '@stratakv/mvcc'
+import * as errorpb from '@stratakv/proto/errorpb'
+import { type ReadIndexRequest, ReadIndexResponse } from '@stratakv/proto/kvrpcpb'
+import { createCommandRunner, type ErrorResponses, type ReportInternalError } from './error-mapping.ts'
+import { lockInfoToMessage } from './key-error-message.ts'
+import { requestContext } from './request-context.ts'
+
+/**
+ * Resolves to the log index that a replica must have applied before it serves `read`.
+ * @throws RegionError, KeyIsLockedError
+ */
+export type ReadIndex = (context: KvContext, read: ReplicaRead) => Promise<LogIndex>
+
+const failures: ErrorResponses<ReadIndexResponse> = {
+  region: (regionError) => ReadIndexResponse.create({ regionError }),
+  command: (error) =>
+    error instanceof KeyIsLockedError
+      ? ReadIndexResponse.create({ locked: lockInfoToMessage(error.lockInfo) })
+      : ReadIndexResponse.create({
+          regionError: errorpb.Error.create({ message: error instanceof Error ? error.message : String(error) }),
+        }),
+}
+
+/** Handles tikvpb.Tikv/ReadIndex. The request contains unencoded user keys. */
+export function readIndexCommand(readIndex: ReadIndex, report: ReportInternalError) {
+  const runCommand = createCommandRunner(report)
+  return (request: ReadIndexRequest): MaybePromise<ReadIndexResponse> =>
+    runCommand(failures, async () => {
+      const encoded = (key: Uint8Array) => (key.length === 0 ? key : encodeKey(key))
+      const ranges = request.ranges.map(({ startKey, endKey }) => ({ start: encoded(startKey), end: encoded(endKey) }))
+      const index = await readIndex(requestContext(request.context).kv, { readTs: request.startTs, ranges })
+      return ReadIndexResponse.create({ readIndex: index })
+    })
+}

@@ -1,0 +1,25 @@
+import { enterPhase, initialMigrationState, migrationStateName, v1, v2 } from '@stratakv/api-v2'
+import { createMemoryClusterRecords, createMemoryEngine } from '@stratakv/memory'
+import { ApiVersionSwitchError, dataKey, joinCluster, type StoreDescription } from '@stratakv/raftstore'
+import { expect, it } from 'vitest'
+import { key, sampleDriver, storeMeta } from '../../../pd-scheduler/test/sample-driver.ts'
+import { effectiveVersion } from '../../src/api-migration/effective-version.ts'
+import { silentLogger } from '../../src/log/logger.ts'
+
+it('a store restarted with its old config serves the version that the cluster has migrated to', async () => {
+  const { pd } = await sampleDriver()
+  const engine = createMemoryEngine()
+  const records = createMemoryClusterRecords()
+  const description: StoreDescription = storeMeta(1)
+  const find = () => effectiveVersion({ engine, records, logger: silentLogger() }, v1())
+  await joinCluster(engine, pd, description, 'V1')
+  await engine.write([{ type: 'put', cf: 'default', key: dataKey(key('raw')), value: key('1') }], { sync: true })
+  expect(await find()).toMatchObject({ apiVersion: { name: 'V1' }, canMigrate: true })
+  await expect(joinCluster(engine, pd, description, 'V2')).rejects.toThrow(ApiVersionSwitchError)
+
+  await records.replace(migrationStateName, 0, JSON.stringify(enterPhase(initialMigrationState, 'committed')))
+  expect(await find()).toMatchObject({ apiVersion: { name: 'V2' }, canMigrate: true })
+  await joinCluster(engine, pd, description, v2().name)
+  await engine.close()
+  await pd.close()
+})

@@ -1,0 +1,62 @@
+import { GiB, MiB, noTelemetry, StoreDiskFullError } from '@stratakv/core'
+import { createMemoryDisk, createMemoryEngine } from '@stratakv/memory'
+import { openPlacementDriver } from '@stratakv/pd-scheduler'
+import { type Config, ConfigValueError, completeConfig, composeNode, defaultConfig } from '@stratakv/server'
+import { seededRandom, simulatedClock } from '@stratakv/testkit'
+import { describe, expect, it } from 'vitest'
+import { memoryBudgets } from '../src/memory-budgets.ts'
+
+const budgetsOf = ({ config = {} }: { readonly config?: Partial<Config> }, machineBytes: number) =>
+  memoryBudgets({ ...defaultConfig(), ...config }, machineBytes)
+
+describe('the budgets of memory-usage-limit', () => {
+  it("are based on 75% of the machine's memory by default", () => {
+    const shares = budgetsOf({}, GiB(16))
+    expect(shares.limitBytes).toBe(GiB(12))
+    expect(budgetsOf({ config: { 'memory-usage-limit': GiB(1) } }, GiB(16)).limitBytes).toBe(GiB(1))
+    expect(shares.maxResponseBytes).toBe(MiB(256))
+  })
+
+  it('always allow building one response while sending another, however small the machine', () => {
+    expect(budgetsOf({}, MiB(256)).maxResponseBytes).toBe(MiB(128))
+  })
+
+  it('include a record cache, except with the memory engine', () => {
+    expect(budgetsOf({}, GiB(16)).maxRecordCacheBytes).toBe(MiB(64))
+    expect(budgetsOf({}, MiB(256)).maxRecordCacheBytes).toBe(MiB(32))
+    expect(budgetsOf({ config: { 'storage.engine': 'memory' } }, GiB(16)).maxRecordCacheBytes).toBe(0)
+  })
+
+  it('reject a limit below the fixed overhead, naming the keys to change', () => {
+    const open = () => budgetsOf({ config: { 'memory-usage-limit': MiB(256) } }, GiB(16))
+    expect(open).toThrow(ConfigValueError)
+    expect(open).toThrow(/memory-usage-limit: expected at least \d+MiB .*storage.block-cache.capacity/)
+  })
+})
+
+describe('a memory engine', () => {
+  it('rejects new data beyond its budget, but accepts deletes', async () => {
+    const clock = simulatedClock()
+    const random = seededRandom(1)
+    const placementDriver = await openPlacementDriver(
+      { fs: createMemoryDisk({ random }), clock, random, telemetry: noTelemetry() },
+      { directory: '/pd', clientUrls: ['http://127.0.0.1:2379'] },
+    )
+    const config = completeConfig({
+      'storage.engine': 'memory',
+      'memory-usage-limit': MiB(500),
+      'raftstore.raft-entry-max-size': MiB(64),
+    })
+    const node = await composeNode({ engine: createMemoryEngine(), placementDriver, clock, random }, config)
+    const { region } = (await placementDriver.regionByKey(Uint8Array.of(1)))!
+    const context = { kv: { regionId: region.id } }
+    const value = new Uint8Array(MiB(30))
+    const put = (key: number) => node.storage.raw.put({ context, key: Uint8Array.of(1, key), value })
+    // The engine has 136 of the 500 MiB, and 64 of them are reserved.
+    for (let key = 0; key < 3; key++) await put(key)
+    await expect(put(3)).rejects.toThrow(StoreDiskFullError)
+    await node.storage.raw.delete({ context, key: Uint8Array.of(1, 0) })
+    await node.close()
+    await placementDriver.close()
+  })
+})

@@ -1,0 +1,150 @@
+import {
+  assert,
+  type Clock,
+  type Instant,
+  is,
+  type PlacementDriver,
+  ServerIsBusyError,
+  type Timer,
+  type Timestamp,
+} from '@stratakv/core'
+
+export interface BatchTsoProviderDeps {
+  readonly clock: Clock
+  readonly placementDriver: Pick<PlacementDriver, 'timestamps'>
+}
+
+export interface BatchTsoProviderOptions {
+  /** `causal-ts.renew-interval`: taking a timestamp from a batch of this age fetches a new batch in the background. */
+  readonly renewIntervalMs: number
+  /** `causal-ts.alloc-ahead-buffer`: how long a batch should last without PD. An older batch is discarded. */
+  readonly allocAheadMs: number
+  /**
+   * `causal-ts.renew-batch-min-size` and `causal-ts.renew-batch-max-size`: bounds on the number of timestamps per
+   * batch.
+   */
+  readonly minBatchSize: number
+  readonly maxBatchSize: number
+}
+
+/** TiKV's values. TiKV 6.1 has only the first and the third as settings; the other two are from 6.5. */
+export const defaultBatchTsoProviderOptions: BatchTsoProviderOptions = {
+  renewIntervalMs: 100,
+  allocAheadMs: 3_000,
+  minBatchSize: 100,
+  maxBatchSize: 8_192,
+}
+
+/** If PD has not responded within this time, callers waiting for timestamps are rejected. */
+const requestTimeoutMs = 1_000
+/** Maximum attempts when responses are stale because `startAbove` was called meanwhile. */
+const maxRequestCount = 3
+const unavailableMessage = 'failed to get timestamps from PD'
+
+/**
+ * Prefetches batches of timestamps from PD, so that a write need not request its own. Timestamps are allocated in
+ * ascending order. Nothing is fetched while the provider is idle.
+ */
+export class BatchTsoProvider {
+  readonly #deps: BatchTsoProviderDeps
+  readonly #options: BatchTsoProviderOptions
+  /** The current batch is `[#next, #end)`. */
+  #next = 1n
+  #end = 1n
+  #fetchedAt: Instant = 0
+  /** Number of timestamps that were taken since the last fetch. */
+  #takenCount = 0
+  #fetch: Promise<void> | undefined
+  #waitingCount = 0
+
+  constructor(deps: BatchTsoProviderDeps, options: BatchTsoProviderOptions) {
+    assert(options.minBatchSize >= 1 && options.minBatchSize <= options.maxBatchSize, 'invalid TSO batch size limits')
+    this.#deps = deps
+    this.#options = options
+  }
+
+  /** The next timestamp; `undefined` when the batch is used up or too old: call {@link refill} then. */
+  take(): Timestamp | undefined {
+    const ageMs = this.#deps.clock.now() - this.#fetchedAt
+    if (this.#next >= this.#end || ageMs > this.#options.allocAheadMs) return undefined
+    const timestamp = this.#next++
+    this.#takenCount++
+    const isHalfUsed = this.#end - this.#next < this.#takenCount
+    if (isHalfUsed || ageMs >= this.#options.renewIntervalMs) this.#refillSoon()
+    return timestamp
+  }
+
+  /** Allocates only timestamps above this one from now on. */
+  startAbove(timestamp: Timestamp): void {
+    if (timestamp < this.#next) return
+    this.#next = timestamp + 1n
+    // Timestamps were taken recently, so more will be needed.
+    if (this.#next >= this.#end && this.#takenCount > 0) this.#refillSoon()
+  }
+
+  /**
+   * Resolves when there are new timestamps. Other callers may take them first, so the caller must check again.
+   * @throws ServerIsBusyError if the request to PD fails or times out
+   */
+  async refill(): Promise<void> {
+    this.#waitingCount++
+    try {
+      await (this.#fetch ?? this.#startFetch())
+    } finally {
+      this.#waitingCount--
+    }
+  }
+
+  #refillSoon(): void {
+    // After a failure, the next call retries. A caller that finds the batch empty receives the error.
+    if (this.#fetch === undefined) this.#startFetch().catch(() => {})
+  }
+
+  #startFetch(): Promise<void> {
+    let timer: Timer | undefined
+    const timeout = new Promise<never>((_, reject) => {
+      timer = this.#deps.clock.after(requestTimeoutMs, () => reject(new ServerIsBusyError(unavailableMessage)))
+    })
+    // A late response is ignored, because a later request may have completed by then.
+    this.#fetch = Promise.race([this.#request(), timeout])
+      .then(({ count, last }) => {
+        const first = last - BigInt(count) + 1n
+        if (first > this.#next) this.#next = first
+        this.#end = last + 1n
+        this.#fetchedAt = this.#deps.clock.now()
+        this.#takenCount = 0
+      })
+      .finally(() => {
+        timer?.cancel()
+        this.#fetch = undefined
+      })
+    return this.#fetch
+  }
+
+  async #request(): Promise<{ readonly count: number; readonly last: Timestamp }> {
+    for (let requestCount = 0; requestCount < maxRequestCount; requestCount++) {
+      const count = this.#neededCount()
+      const last = await this.#deps.placementDriver.timestamps(count).catch(() => {
+        // Other components call PD more often and report its failures.
+        throw new ServerIsBusyError(unavailableMessage)
+      })
+      if (last >= this.#next) return { count, last }
+    }
+    throw new ServerIsBusyError(unavailableMessage)
+  }
+
+  /** The number of timestamps needed for `allocAheadMs` at the rate since the last fetch. */
+  #neededCount(): number {
+    const { allocAheadMs, minBatchSize, maxBatchSize } = this.#options
+    const ageMs = Math.max(1, this.#deps.clock.now() - this.#fetchedAt)
+    const expectedCount = Math.ceil((this.#takenCount / ageMs) * allocAheadMs)
+    return Math.min(maxBatchSize, Math.max(minBatchSize, expectedCount, this.#waitingCount))
+  }
+}
+
+export const batchTsoProviderOptionsCheck = is.object<BatchTsoProviderOptions>({
+  renewIntervalMs: is.nonNegative,
+  allocAheadMs: is.nonNegative,
+  minBatchSize: is.nonNegative,
+  maxBatchSize: is.nonNegative,
+})

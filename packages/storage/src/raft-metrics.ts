@@ -1,0 +1,130 @@
+import {
+  type Clock,
+  type Counter,
+  type Histogram,
+  type Instant,
+  isPromise,
+  type Kv,
+  type KvContext,
+  type KvSnapshot,
+  type MaybePromise,
+  RegionError,
+  RegionNotFoundError,
+  type ReplicaRead,
+  type Telemetry,
+  type WriteStage,
+} from '@stratakv/core'
+
+interface RaftMetricsDeps {
+  readonly clock: Clock
+  readonly telemetry: Telemetry
+}
+
+/**
+ * Raft latency metrics of commands. The names are TiKV's (components/raftstore/src/store/metrics.rs,
+ * src/storage/metrics.rs).
+ */
+interface RaftMetrics {
+  readonly seconds: Histogram
+  readonly rejections: Counter
+  /** How long each stage of a write took, counted from the end of the stage before. */
+  readonly stageSeconds: Readonly<Record<WriteStage, Histogram>>
+}
+
+function raftMetrics(telemetry: Telemetry): RaftMetrics {
+  return {
+    seconds: telemetry.histogram({
+      name: 'tikv_storage_engine_async_request_duration_seconds',
+      help: 'Duration of Raft writes and snapshot requests',
+      labels: ['type'],
+    }),
+    rejections: telemetry.counter({
+      name: 'tikv_storage_engine_async_request_total',
+      help: 'Writes and snapshots that failed, by reason',
+      labels: ['type', 'status'],
+    }),
+    stageSeconds: {
+      proposed: telemetry.histogram({
+        name: 'tikv_raftstore_request_wait_time_duration_secs',
+        help: 'Time until a write is appended to the leader log',
+      }),
+      committed: telemetry.histogram({
+        name: 'tikv_raftstore_commit_log_duration_seconds',
+        help: 'Time from proposal until a quorum has persisted the write',
+      }),
+      applied: telemetry.histogram({
+        name: 'tikv_raftstore_apply_log_duration_seconds',
+        help: 'Time from commit until the leader has applied the write',
+      }),
+    },
+  }
+}
+
+/** Times one `Kv.write` call. */
+export interface WriteTimer {
+  reached(stage: WriteStage): void
+  /** Records the end of the write, successful or not, and returns its duration in ms. */
+  end(error?: unknown): number
+}
+
+/** Returns a function that starts timing a write. */
+export function writeTimers({ clock, telemetry }: RaftMetricsDeps): () => WriteTimer {
+  const { seconds, rejections, stageSeconds } = raftMetrics(telemetry)
+  return () => {
+    const startedAt: Instant = clock.now()
+    let reachedAt = startedAt
+    return {
+      reached(stage) {
+        const now = clock.now()
+        stageSeconds[stage].observe((now - reachedAt) / 1000)
+        reachedAt = now
+      },
+      end(error) {
+        const durationMs = clock.now() - startedAt
+        if (error === undefined) seconds.observe(durationMs / 1000, 'write')
+        else rejections.add(1, 'write', statusOf(error))
+        return durationMs
+      },
+    }
+  }
+}
+
+/** Wraps a Kv to measure how long reads wait for their snapshots. */
+export function timedSnapshots(kv: Kv, { clock, telemetry }: RaftMetricsDeps): Kv {
+  const { seconds, rejections } = raftMetrics(telemetry)
+  const countFailure = (error: unknown) => {
+    rejections.add(1, 'snapshot', statusOf(error))
+    return error
+  }
+  const awaited = async (snapshot: Promise<KvSnapshot>) => {
+    const startedAt = clock.now()
+    try {
+      const taken = await snapshot
+      seconds.observe((clock.now() - startedAt) / 1000, 'snapshot')
+      return taken
+    } catch (error) {
+      throw countFailure(error)
+    }
+  }
+  return {
+    snapshot(context: KvContext, read?: ReplicaRead): MaybePromise<KvSnapshot> {
+      let snapshot: MaybePromise<KvSnapshot>
+      try {
+        snapshot = kv.snapshot(context, read)
+      } catch (error) {
+        throw countFailure(error)
+      }
+      // Nearly every snapshot is available synchronously, which saves reading the clock.
+      if (isPromise(snapshot)) return awaited(snapshot)
+      seconds.observe(0, 'snapshot')
+      return snapshot
+    },
+    write: (context, changes, onStage) => kv.write(context, changes, onStage),
+  }
+}
+
+/** TiKV's name of an error, such as `err_not_leader`. */
+function statusOf(error: unknown): string {
+  if (error instanceof RegionNotFoundError) return 'err_region_not_found'
+  return error instanceof RegionError ? error.code.replace('REGION', 'err').toLowerCase() : 'err_other'
+}

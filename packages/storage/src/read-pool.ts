@@ -1,0 +1,84 @@
+import { type Clock, checkArgument, is, sleep } from '@stratakv/core'
+
+/** A read whose run time, excluding pauses, exceeds this counts as long. */
+const longMs = 50
+/** Every n-th slice goes to the oldest read, even if shorter ones are waiting, to prevent starvation. */
+const oldestEvery = 4
+
+/** A read that did not finish within its first time slice. */
+export interface LongRead {
+  /** Resolves when the read may run its next slice. Call `release` when it pauses again. */
+  acquire(usedMs: number): Promise<void>
+  /** Ends the slice, so that the next read can run. Idempotent. */
+  release(): void
+}
+
+interface Waiting {
+  readonly arrival: number
+  readonly isLong: boolean
+  readonly begin: () => void
+}
+
+export const readPoolCheck = is.implementing('ReadPool', 'enter')
+
+/**
+ * Schedules reads that need more than one time slice. Only one runs at a time, and the event loop runs between slices,
+ * so a short request waits for at most one slice regardless of how many clients scan.
+ *
+ * Reads with little run time go first, as in TiKV's read pool (yatp's multilevel queue). Long reads run to completion
+ * one at a time, so that their partial results are not all in memory together.
+ */
+export class ReadPool {
+  readonly #clock: Clock
+  /** Reads waiting for a slice, in no particular order. */
+  #waiting: Waiting[] = []
+  #arrivalCount = 0
+  #sliceCount = 0
+  #isServing = false
+  #endSlice = () => {}
+
+  constructor(clock: Clock) {
+    checkArgument('clock', clock, is.clock)
+    this.#clock = clock
+  }
+
+  enter(): LongRead {
+    const arrival = this.#arrivalCount++
+    let end: (() => void) | undefined
+    return {
+      acquire: async (usedMs) => {
+        await new Promise<void>((resolve) => {
+          this.#waiting.push({ arrival, isLong: usedMs > longMs, begin: resolve })
+          void this.#serve()
+        })
+        end = this.#endSlice
+      },
+      release: () => {
+        end?.()
+        end = undefined
+      },
+    }
+  }
+
+  async #serve(): Promise<void> {
+    if (this.#isServing) return
+    this.#isServing = true
+    while (this.#waiting.length > 0) {
+      await sleep(this.#clock, 0)
+      const ended = new Promise<void>((resolve) => {
+        this.#endSlice = resolve
+      })
+      this.#takeNext().begin()
+      await ended
+    }
+    this.#isServing = false
+  }
+
+  #takeNext(): Waiting {
+    const isOldestDue = ++this.#sliceCount % oldestEvery === 0
+    const rank = ({ isLong, arrival }: Waiting) => (isLong && !isOldestDue ? this.#arrivalCount : 0) + arrival
+    const next = this.#waiting.reduce((first, other) => (rank(other) < rank(first) ? other : first))
+    this.#waiting = this.#waiting.filter((waiting) => waiting !== next)
+    return next
+  }
+}

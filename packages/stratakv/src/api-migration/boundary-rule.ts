@@ -1,0 +1,27 @@
+import { keyspaceRange } from '@stratakv/api-v2'
+import { toHex } from '@stratakv/core'
+import { type PdHttp, PdHttpStatusError } from '@stratakv/server'
+import { encodeBytes } from '@stratakv/wasm'
+
+/** The ID that PD gives to a keyspace's region label rule. */
+const ruleId = 'keyspaces/0'
+
+/**
+ * Makes PD split regions at the boundaries of keyspace `DEFAULT`, as it does for any keyspace. Otherwise it would merge
+ * the regions that hold the copies with their neighbors, and API V2 clients could not decode the region boundaries.
+ */
+export async function enforceKeyspaceBoundaries(pd: PdHttp, isEnforced: boolean): Promise<void> {
+  if (!isEnforced) {
+    await pd.change('DELETE', `/config/region-label/rule/${encodeURIComponent(ruleId)}`).catch((error) => {
+      // The rule has already been deleted.
+      if (!(error instanceof PdHttpStatusError)) throw error
+    })
+    return
+  }
+  const data = (['raw', 'txn'] as const).map((mode) => {
+    const { start, end } = keyspaceRange(mode, 0)
+    return { start_key: toHex(encodeBytes(start)), end_key: toHex(encodeBytes(end)) }
+  })
+  const labels = [{ key: 'id', value: '0' }]
+  await pd.change('POST', '/config/region-label/rule', { id: ruleId, index: 0, labels, rule_type: 'key-range', data })
+}

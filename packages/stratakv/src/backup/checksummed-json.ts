@@ -1,0 +1,66 @@
+import { createHash } from 'node:crypto'
+import type { FileSystem } from '@stratakv/core'
+import { BackupCorruptedError } from './errors.ts'
+
+/** Larger files are rejected. The manifest of a 10 TiB backup is smaller than this. */
+const maxFileBytes = 64 * 1024 * 1024
+const checksumPattern = /,"sha256":"([0-9a-f]{64})"\}\n$/
+
+/** Encodes a JSON object with a checksum as its last field: the SHA-256 of all bytes before the preceding comma. */
+export function encodeChecksummedJson(fields: object): string {
+  const covered = JSON.stringify(fields).slice(0, -1)
+  return `${covered},"sha256":"${sha256(new TextEncoder().encode(covered))}"}\n`
+}
+
+/** Verifies the checksum and returns the fields. Detects any modified byte. @throws BackupCorruptedError */
+export function decodeChecksummedJson(path: string, bytes: Uint8Array): Record<string, unknown> {
+  const text = new TextDecoder().decode(bytes)
+  const match = checksumPattern.exec(text)
+  if (match === null) throw new BackupCorruptedError(path, 0, 'checksum is missing')
+  if (sha256(bytes.subarray(0, bytes.length - match[0].length)) !== match[1]) {
+    throw new BackupCorruptedError(path, 0, 'checksum mismatch')
+  }
+  try {
+    return JSON.parse(text)
+  } catch (cause) {
+    throw new BackupCorruptedError(path, 0, 'invalid JSON', { cause })
+  }
+}
+
+/** Reads a checksummed JSON file. Returns `undefined` if it does not exist. @throws BackupCorruptedError */
+export async function readChecksummedJson(fs: FileSystem, path: string): Promise<Record<string, unknown> | undefined> {
+  if ((await fs.stat(path)) === undefined) return undefined
+  const file = await fs.open(path, 'read')
+  try {
+    const sizeBytes = await file.sizeBytes()
+    if (sizeBytes > maxFileBytes) throw new BackupCorruptedError(path, 0, `file is too large (${sizeBytes} bytes)`)
+    const bytes = new Uint8Array(sizeBytes)
+    return decodeChecksummedJson(path, bytes.subarray(0, await file.readAt(bytes, 0)))
+  } finally {
+    await file.close()
+  }
+}
+
+/** Atomically and durably writes or replaces a checksummed JSON file. */
+export async function writeChecksummedJson(
+  fs: FileSystem,
+  directory: string,
+  name: string,
+  fields: object,
+): Promise<void> {
+  const temporary = `${directory}/${name}.new`
+  const file = await fs.open(temporary, 'create')
+  try {
+    await file.truncate(0)
+    await file.append([new TextEncoder().encode(encodeChecksummedJson(fields))])
+    await file.sync('all')
+  } finally {
+    await file.close()
+  }
+  await fs.rename(temporary, `${directory}/${name}`)
+  await fs.syncDirectory(directory)
+}
+
+function sha256(bytes: Uint8Array): string {
+  return createHash('sha256').update(bytes).digest('hex')
+}

@@ -1,0 +1,75 @@
+import type { ClusterStatus, SchedulerStatus, StoreStatus } from '@stratakv/server'
+
+/** Formats the cluster status for the terminal. The layout stays stable as the values change. Ends in a newline. */
+export function formatStatus({ placement_driver, stores, regions, schedulers, operators }: ClusterStatus): string {
+  const { leader, member_count } = placement_driver
+  const faults = [
+    [regions.missing_peer_count, 'with missing peers'],
+    [regions.pending_peer_count, 'with pending peers'],
+    [regions.down_peer_count, 'with down peers'],
+  ]
+    .filter(([count]) => count !== 0)
+    .map(([count, what]) => `${count} ${what}`)
+  const lines = [
+    `PD                 leader ${leader}, ${member_count} ${member_count === 1 ? 'member' : 'members'}`,
+    '',
+    ...table(
+      ['STORE', 'ADDRESS', 'STATE', '>LEADERS', '>REGIONS', '>AVAILABLE', '>CAPACITY', 'UPTIME', 'LABELS'],
+      stores.map(storeCells),
+    ),
+    '',
+    `regions            ${regions.count}: ${faults.join(', ') || 'all healthy'}`,
+    '',
+    ...table(['SCHEDULER', 'STATE', '>PENDING', '>ENDS IN', 'DETAILS'], schedulers.map(schedulerCells)),
+    '',
+    `running operators  ${operators.map(({ reason, count }) => `${count} ${reason}`).join(', ') || 'none'}`,
+  ]
+  return `${lines.join('\n')}\n`
+}
+
+function storeCells(store: StoreStatus): string[] {
+  return [
+    String(store.id),
+    store.address,
+    [store.state, ...store.notes].join(', '),
+    String(store.leader_count),
+    String(store.region_count),
+    store.available,
+    store.capacity,
+    // Fractional seconds would only make the column width jitter.
+    store.uptime.replace(/\.\d+s$/, 's'),
+    Object.entries(store.labels)
+      .map(([key, value]) => `${key}=${value}`)
+      .join(' '),
+  ]
+}
+
+function schedulerCells({ name, status, summary, waiting_moves, seconds_left }: SchedulerStatus): string[] {
+  return [
+    name.replace(/-scheduler$/, ''),
+    status ?? '-',
+    status === undefined ? '-' : String(waiting_moves),
+    seconds_left === undefined ? '-' : formatDuration(seconds_left),
+    summary,
+  ]
+}
+
+function formatDuration(seconds: number): string {
+  if (seconds < 60) return `${seconds}s`
+  const minutes = Math.round(seconds / 60)
+  return minutes < 60 ? `${minutes}m` : `${Math.floor(minutes / 60)}h${minutes % 60}m`
+}
+
+/** Columns whose heading begins with `>` are right-aligned. */
+function table(headings: readonly string[], rows: readonly (readonly string[])[]): string[] {
+  const all = [headings.map((heading) => heading.replace(/^>/, '')), ...rows]
+  const widths = headings.map((_, column) => Math.max(...all.map((cells) => cells[column]!.length)))
+  return all.map((cells) =>
+    cells
+      .map((cell, column) =>
+        headings[column]!.startsWith('>') ? cell.padStart(widths[column]!) : cell.padEnd(widths[column]!),
+      )
+      .join('  ')
+      .trimEnd(),
+  )
+}

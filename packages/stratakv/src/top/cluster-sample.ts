@@ -1,0 +1,108 @@
+import type { Clock, Instant } from '@stratakv/core'
+import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
+import { callHttp, type PdHttp, type PdStores } from '@stratakv/server'
+import { readMetrics, type Sample } from './metrics-text.ts'
+
+/** One sample of the cluster's state and counters. Rates need two samples. */
+export interface ClusterSample {
+  readonly takenAt: Instant
+  readonly stores: readonly StoreSample[]
+  readonly regions: readonly RegionSample[]
+}
+
+export interface StoreSample {
+  readonly id: number
+  readonly address: string
+  /** `Up`, `Disconnected`, `Down` or `Offline`. */
+  readonly state: string
+  readonly leaderCount: number
+  readonly regionCount: number
+  /** Free space with its unit, such as `1.8TiB`. */
+  readonly available: string
+  /** A string is the reason why the metrics could not be fetched. */
+  readonly metrics: readonly Sample[] | string
+}
+
+/** A region's traffic from its leader's last heartbeat, which covers up to a minute. */
+export interface RegionSample {
+  readonly id: number
+  readonly storeId: number
+  /** Hexadecimal, as stored. */
+  readonly startKey: string
+  readonly writtenBytes: number
+  readonly readBytes: number
+}
+
+interface PdFlowRegions {
+  readonly regions:
+    | readonly {
+        readonly id: number
+        readonly start_key?: string
+        readonly leader?: { readonly store_id?: number } | null
+        readonly written_bytes?: number
+        readonly read_bytes?: number
+      }[]
+    | null
+}
+
+export interface SampleDeps {
+  readonly clock: Clock
+  readonly pd: PdHttp
+  readonly security: ChannelSecurityOptions | undefined
+}
+
+/** A store that does not respond within this time is shown without metrics. */
+const requestTimeoutMs = 3000
+const maxRegionCount = 50
+
+/** Queries PD and all stores. @throws PdHttpUnreachableError, PdHttpStatusError */
+export async function sampleCluster({ clock, pd, security }: SampleDeps, signal?: AbortSignal): Promise<ClusterSample> {
+  const [stores, written, read] = await Promise.all([
+    pd.get<PdStores>('/stores', signal),
+    pd.get<PdFlowRegions>(`/regions/writeflow?limit=${maxRegionCount}`, signal),
+    pd.get<PdFlowRegions>(`/regions/readflow?limit=${maxRegionCount}`, signal),
+  ])
+  const samples = await Promise.all(
+    (stores.stores ?? []).map(async ({ store, status }): Promise<StoreSample> => {
+      return {
+        id: store.id,
+        address: store.address,
+        state: store.state_name,
+        leaderCount: status.leader_count ?? 0,
+        regionCount: status.region_count ?? 0,
+        available: status.available ?? '',
+        metrics: await fetchMetrics(store.status_address ?? '', security, signal),
+      }
+    }),
+  )
+  const byId = new Map([...(written.regions ?? []), ...(read.regions ?? [])].map((region) => [region.id, region]))
+  const regions = [...byId.values()].map((region) => ({
+    id: region.id,
+    storeId: region.leader?.store_id ?? 0,
+    startKey: region.start_key ?? '',
+    writtenBytes: region.written_bytes ?? 0,
+    readBytes: region.read_bytes ?? 0,
+  }))
+  return { takenAt: clock.now(), stores: samples, regions }
+}
+
+async function fetchMetrics(
+  address: string,
+  security: ChannelSecurityOptions | undefined,
+  signal: AbortSignal | undefined,
+): Promise<Sample[] | string> {
+  if (address === '') return 'it has no status port (server.status-addr)'
+  try {
+    const { status, text } = await callHttp({
+      method: 'GET',
+      address,
+      path: '/metrics',
+      security,
+      signal,
+      timeoutMs: requestTimeoutMs,
+    })
+    return status === 200 ? readMetrics(text) : `its status port returned HTTP ${status}`
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error)
+  }
+}

@@ -1,4 +1,0 @@
-/** Exits the process when its output pipe is closed, as with `| head`. */
-export function endUnread(output: NodeJS.WriteStream): void {
-  output.on('error', () => process.exit())
-}

@@ -1,0 +1,54 @@
+import type { Checksum, StoreId } from '@stratakv/core'
+import { MessageType } from '@stratakv/proto/eraftpb'
+import { RaftMessage } from '@stratakv/proto/raft-serverpb'
+
+/** Message types that only a leader sends. */
+const leaderOnly: ReadonlySet<MessageType> = new Set([
+  MessageType.MsgAppend,
+  MessageType.MsgHeartbeat,
+  MessageType.MsgSnapshot,
+  MessageType.MsgTimeoutNow,
+])
+
+/**
+ * Checks two of Raft's safety properties on the messages between stores: a term has at most one leader (election
+ * safety), and an index and a term identify one entry (log matching; Ongaro and Ousterhout, "In Search of an
+ * Understandable Consensus Algorithm", figure 3).
+ */
+export class RaftMessageChecker {
+  readonly #checksum: Checksum
+  readonly #leaders = new Map<string, number>()
+  readonly #entries = new Map<string, number>()
+  /** A digest of all messages in order. Two runs of one seed have the same. */
+  digest = 0
+  readonly violations: string[] = []
+
+  constructor(checksum: Checksum) {
+    this.#checksum = checksum
+  }
+
+  observe(from: StoreId, to: StoreId, bytes: Uint8Array): void {
+    this.digest = this.#checksum.crc32c(bytes, (this.digest + from * 31 + to) >>> 0)
+    const { regionId, fromPeer, message, isTombstone, extraMsg } = RaftMessage.decode(bytes)
+    // Tombstone messages and ExtraMessages carry a placeholder Raft message.
+    if (message === undefined || fromPeer === undefined || isTombstone || extraMsg !== undefined) return
+    if (!leaderOnly.has(message.msgType)) return
+    const term = `${regionId}/${message.term}`
+    const leader = this.#leaders.get(term)
+    if (leader === undefined) this.#leaders.set(term, Number(fromPeer.id))
+    else if (leader !== Number(fromPeer.id)) {
+      this.violations.push(
+        `region ${regionId} has two leaders in term ${message.term}: peers ${leader} and ${fromPeer.id}`,
+      )
+    }
+    for (const entry of message.entries) {
+      const name = `${regionId}/${entry.term}/${entry.index}`
+      const content = this.#checksum.crc32c(entry.data, entry.entryType)
+      const seen = this.#entries.get(name)
+      if (seen === undefined) this.#entries.set(name, content)
+      else if (seen !== content) {
+        this.violations.push(`region ${regionId} has two entries at index ${entry.index} of term ${entry.term}`)
+      }
+    }
+  }
+}

@@ -1,0 +1,59 @@
+import { type CompactionBacklog, type FlowSignals, type KeyChange, KiB, sleep } from '@stratakv/core'
+import { CompactingTree } from '@stratakv/testkit'
+import type { MachineDisk } from './machine-disk.ts'
+import type { ProcessClock } from './process-clock.ts'
+
+/** Small, because clients of the simulator write little. */
+const memtableBytes = KiB(16)
+const waitMs = 5
+
+/**
+ * The compaction backlog of a simulated engine. It compacts as fast as the machine's disk allows, and stalls writes
+ * when it is too far behind.
+ */
+export class SimulatedCompaction implements FlowSignals {
+  readonly #disk: MachineDisk
+  readonly #clock: ProcessClock
+  readonly #tree: CompactingTree
+  #advancedAt: number
+
+  constructor(disk: MachineDisk, clock: ProcessClock) {
+    this.#disk = disk
+    this.#clock = clock
+    this.#tree = new CompactingTree({ memtableBytes, bytesPerSecond: disk.behavior.compactionBytesPerSecond })
+    this.#advancedAt = clock.now()
+  }
+
+  get stallThresholds(): CompactingTree['stallThresholds'] {
+    return this.#tree.stallThresholds
+  }
+
+  get rangeDeletionCount(): number {
+    return this.#tree.rangeDeletionCount
+  }
+
+  backlogs(): readonly CompactionBacklog[] {
+    this.#compact()
+    return this.#tree.backlogs()
+  }
+
+  /** Resolves when the engine can accept the batch. */
+  async admit(batch: readonly KeyChange[]): Promise<void> {
+    const bytes = batch.reduce(
+      (sum, change) => sum + change.key.length + ('value' in change ? change.value.length : 0),
+      0,
+    )
+    this.#compact()
+    while (!this.#tree.write(bytes)) {
+      await sleep(this.#clock, waitMs)
+      this.#compact()
+    }
+  }
+
+  #compact(): void {
+    const now = this.#clock.now()
+    this.#tree.bytesPerSecond = this.#disk.behavior.compactionBytesPerSecond
+    this.#tree.advance(now - this.#advancedAt)
+    this.#advancedAt = now
+  }
+}

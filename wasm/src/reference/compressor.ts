@@ -1,0 +1,176 @@
+import {
+  assert,
+  CompressedBlockError,
+  type CompressedBlockFault,
+  type Compressor,
+  checkArgument,
+  checkBytes,
+  is,
+} from '@stratakv/core'
+import {
+  assertAcceleration,
+  checkPlausibleLength,
+  lz4CompressBound,
+  lz4LastLiterals,
+  lz4LastMatchStart,
+  lz4LengthMask,
+  maxLz4Distance,
+  minLz4MatchBytes,
+} from '../lz4-block.ts'
+
+/** Must be the same as in assembly/layout.ts, or else the blocks would differ from the kernel's. */
+const tableBits = 12
+
+/**
+ * Creates the reference LZ4 compressor, in plain TypeScript without WebAssembly. It holds a 16 KiB table, so create one
+ * and reuse it.
+ */
+export function createReferenceCompressor(): Compressor {
+  const table = new Int32Array(1 << tableBits)
+  // Position of the next call's first byte. Positions keep increasing across calls, so that the table need not be
+  // cleared: see assembly/lz4.ts.
+  let clock = maxLz4Distance + 1
+
+  const compressInto = (data: Uint8Array, target: Uint8Array, offset: number, acceleration: number): number => {
+    const end = data.length
+    let to = offset
+    let anchor = 0
+    if (end > lz4LastMatchStart) {
+      if (clock > 0x7fffffff - end - maxLz4Distance) {
+        table.fill(0)
+        clock = maxLz4Distance + 1
+      }
+      const bias = clock
+      clock += end + maxLz4Distance
+      const searchEnd = end - lz4LastMatchStart
+      const matchEnd = end - lz4LastLiterals
+      table[hashOf(wordAt(data, 0))] = bias
+      let at = 1
+      let probes = acceleration << 6
+      while (at <= searchEnd) {
+        const word = wordAt(data, at)
+        const slot = hashOf(word)
+        const distance = at + bias - table[slot]!
+        table[slot] = at + bias
+        if (distance > maxLz4Distance || wordAt(data, at - distance) !== word) {
+          at += probes++ >>> 6
+          continue
+        }
+        while (at > anchor && at > distance && data[at - 1] === data[at - 1 - distance]) at--
+        let matchStop = at + minLz4MatchBytes
+        while (matchStop < matchEnd && data[matchStop] === data[matchStop - distance]) matchStop++
+
+        const literals = at - anchor
+        const matched = matchStop - at - minLz4MatchBytes
+        target[to++] = (Math.min(literals, lz4LengthMask) << 4) | Math.min(matched, lz4LengthMask)
+        to = writeLiterals(data, anchor, literals, target, to)
+        target[to++] = distance
+        target[to++] = distance >>> 8
+        if (matched >= lz4LengthMask) to = writeLength(target, to, matched - lz4LengthMask)
+        at = matchStop
+        anchor = at
+        probes = acceleration << 6
+        if (at <= searchEnd) table[hashOf(wordAt(data, at - 2))] = at - 2 + bias
+      }
+    }
+    const literals = end - anchor
+    target[to++] = Math.min(literals, lz4LengthMask) << 4
+    return writeLiterals(data, anchor, literals, target, to)
+  }
+
+  return {
+    compressBound: lz4CompressBound,
+    compress(data, acceleration = 1) {
+      checkBytes('data', data)
+      checkArgument('acceleration', acceleration, is.numeric)
+      assertAcceleration(acceleration)
+      const target = new Uint8Array(lz4CompressBound(data.length))
+      return target.slice(0, compressInto(data, target, 0, acceleration))
+    },
+    compressInto(data, target, offset, acceleration = 1) {
+      checkBytes('data', data)
+      checkBytes('target', target)
+      checkArgument('offset', offset, is.unsigned)
+      checkArgument('acceleration', acceleration, is.numeric)
+      assertAcceleration(acceleration)
+      const boundEnd = offset + lz4CompressBound(data.length)
+      assert(offset >= 0 && boundEnd <= target.length, 'target must have space for the worst-case block')
+      return compressInto(data, target, offset, acceleration)
+    },
+    decompress,
+  }
+}
+
+function wordAt(data: Uint8Array, at: number): number {
+  return data[at]! | (data[at + 1]! << 8) | (data[at + 2]! << 16) | (data[at + 3]! << 24)
+}
+
+function hashOf(word: number): number {
+  return Math.imul(word, 0x9e3779b1) >>> (32 - tableBits)
+}
+
+/** Writes the part of a length that does not fit into the token. */
+function writeLength(target: Uint8Array, offset: number, rest: number): number {
+  let to = offset
+  let left = rest
+  for (; left >= 255; left -= 255) target[to++] = 255
+  target[to++] = left
+  return to
+}
+
+/** Writes the literals that follow a token, after the part of their length that does not fit into the token. */
+function writeLiterals(data: Uint8Array, from: number, count: number, target: Uint8Array, offset: number): number {
+  const to = count >= lz4LengthMask ? writeLength(target, offset, count - lz4LengthMask) : offset
+  if (count > 64) target.set(data.subarray(from, from + count), to)
+  else for (let at = 0; at < count; at++) target[to + at] = data[from + at]!
+  return to + count
+}
+
+function decompress(block: Uint8Array, rawLength: number): Uint8Array {
+  const end = block.length
+  checkPlausibleLength(end, rawLength)
+  const blockError = (reason: CompressedBlockFault, offset = end) =>
+    new CompressedBlockError(reason, offset, end, rawLength)
+  const target = new Uint8Array(rawLength)
+  let at = 0
+  let to = 0
+  /** Reads the rest of a length that did not fit into its half of the token. */
+  const restOfLength = (): number => {
+    let rest = 0
+    for (let more = 255; more === 255; rest += more) {
+      if (at >= end) throw blockError('truncated')
+      more = block[at++]!
+    }
+    return rest
+  }
+
+  while (at < end) {
+    const sequence = at
+    const token = block[at++]!
+    let literals = token >>> 4
+    if (literals === lz4LengthMask) literals += restOfLength()
+    if (literals > end - at) throw blockError('truncated')
+    if (literals > rawLength - to) throw blockError('overlong', sequence)
+    if (literals > 64) target.set(block.subarray(at, at + literals), to)
+    else for (let copied = 0; copied < literals; copied++) target[to + copied] = block[at + copied]!
+    at += literals
+    to += literals
+    if (at === end) {
+      if (to < rawLength) throw blockError('short')
+      return target
+    }
+
+    if (at + 2 > end) throw blockError('truncated')
+    const distance = block[at]! | (block[at + 1]! << 8)
+    if (distance === 0 || distance > to) throw blockError('distance', at)
+    at += 2
+    let matched = (token & lz4LengthMask) + minLz4MatchBytes
+    if (matched === lz4LengthMask + minLz4MatchBytes) matched += restOfLength()
+    if (matched > rawLength - to) throw blockError('overlong', sequence)
+    if (distance >= matched && matched > 64) target.copyWithin(to, to - distance, to - distance + matched)
+    // Copy byte by byte, because a match may overlap the bytes that it writes.
+    else for (let copied = 0; copied < matched; copied++) target[to + copied] = target[to + copied - distance]!
+    to += matched
+  }
+  throw blockError('truncated')
+}
