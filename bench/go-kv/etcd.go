@@ -22,14 +22,14 @@ func connectEtcd(address string) (Server, error) {
 }
 
 func (e *etcd) Get(ctx context.Context, key []byte) ([]byte, error) {
-	answer, err := e.client.Get(ctx, string(key))
+	resp, err := e.client.Get(ctx, string(key))
 	if err != nil {
 		return nil, err
 	}
-	if len(answer.Kvs) == 0 {
+	if len(resp.Kvs) == 0 {
 		return nil, fmt.Errorf("key not found")
 	}
-	return answer.Kvs[0].Value, nil
+	return resp.Kvs[0].Value, nil
 }
 
 func (e *etcd) Put(ctx context.Context, key, value []byte) error {
@@ -37,7 +37,7 @@ func (e *etcd) Put(ctx context.Context, key, value []byte) error {
 	return err
 }
 
-func (e *etcd) Store(ctx context.Context, key, value []byte) error {
+func (e *etcd) TxnPut(ctx context.Context, key, value []byte) error {
 	return e.Put(ctx, key, value)
 }
 
@@ -51,11 +51,11 @@ func (e *etcd) ReadModifyWrite(ctx context.Context, key, value []byte) (int, err
 			return retries, fmt.Errorf("key not found")
 		}
 		unchanged := clientv3.Compare(clientv3.ModRevision(string(key)), "=", read.Kvs[0].ModRevision)
-		answer, err := e.client.Txn(ctx).If(unchanged).Then(clientv3.OpPut(string(key), string(value))).Commit()
+		resp, err := e.client.Txn(ctx).If(unchanged).Then(clientv3.OpPut(string(key), string(value))).Commit()
 		if err != nil {
 			return retries, err
 		}
-		if answer.Succeeded {
+		if resp.Succeeded {
 			return retries, nil
 		}
 	}
@@ -67,12 +67,12 @@ func (e *etcd) BatchGet(ctx context.Context, keys [][]byte) ([][]byte, error) {
 	for at, key := range keys {
 		reads[at] = clientv3.OpGet(string(key))
 	}
-	answer, err := e.client.Txn(ctx).Then(reads...).Commit()
+	resp, err := e.client.Txn(ctx).Then(reads...).Commit()
 	if err != nil {
 		return nil, err
 	}
 	values := make([][]byte, len(keys))
-	for at, response := range answer.Responses {
+	for at, response := range resp.Responses {
 		kvs := response.GetResponseRange().Kvs
 		if len(kvs) == 0 {
 			return nil, fmt.Errorf("key %s not found", keys[at])
@@ -82,7 +82,7 @@ func (e *etcd) BatchGet(ctx context.Context, keys [][]byte) ([][]byte, error) {
 	return values, nil
 }
 
-func (e *etcd) StoreTwo(ctx context.Context, first, second, value []byte) (int, error) {
+func (e *etcd) TxnPutTwo(ctx context.Context, first, second, value []byte) (int, error) {
 	_, err := e.client.Txn(ctx).Then(
 		clientv3.OpPut(string(first), string(value)),
 		clientv3.OpPut(string(second), string(value)),
@@ -90,7 +90,7 @@ func (e *etcd) StoreTwo(ctx context.Context, first, second, value []byte) (int, 
 	return 0, err
 }
 
-// MeanBatchSize is 1: every etcd operation is a call of its own.
+// MeanBatchSize is 1, because the etcd client does not batch requests.
 func (e *etcd) MeanBatchSize() float64 {
 	return 1
 }

@@ -20,20 +20,20 @@ type Result struct {
 	P50Ms         float64 `json:"p50Ms"`
 	P99Ms         float64 `json:"p99Ms"`
 	MeanBatchSize float64 `json:"meanBatchSize"`
-	// LockP50Ms and LockP99Ms are for pessimistic transactions only: from the request for a lock until it is held.
+	// LockP50Ms and LockP99Ms are the latencies of acquiring a lock. They are set only for pessimistic transactions.
 	LockP50Ms float64 `json:"lockP50Ms,omitempty"`
 	LockP99Ms float64 `json:"lockP99Ms,omitempty"`
 	// CPUSeconds is the user and system time of all threads of this process during the run.
 	CPUSeconds float64 `json:"cpuSeconds"`
 }
 
-// Keys of one batch-get.
+// Number of keys per batch get.
 const batchKeys = 100
 
-// Keys of one scan.
+// Number of keys per scan.
 const scanKeys = 100
 
-// Keys of one pessimistic transaction.
+// Number of keys per pessimistic transaction.
 const lockedKeys = 4
 
 func keyOf(index int) []byte {
@@ -42,11 +42,11 @@ func keyOf(index int) []byte {
 
 // runLoop keeps o.callers operations in flight until the duration has elapsed, or a load has written every record.
 func runLoop(ctx context.Context, o options, server Server) (Result, error) {
-	run, isLoad, err := operationOf(o, server)
+	run, isLoad, err := newOperation(o, server)
 	if err != nil {
 		return Result{}, err
 	}
-	var next, ticket, retries atomic.Int64
+	var next, scheduledCount, retries atomic.Int64
 	latencies := make([][]time.Duration, o.callers)
 	errs := make([]error, o.callers)
 	var callers sync.WaitGroup
@@ -65,19 +65,19 @@ func runLoop(ctx context.Context, o options, server Server) (Result, error) {
 				if (isLoad && index >= o.records) || (!isLoad && time.Since(start) >= o.duration) {
 					return
 				}
-				began := time.Now()
+				startedAt := time.Now()
 				if o.rate > 0 && !isLoad {
 					// Latency counts from the scheduled start, to avoid coordinated omission.
-					began = start.Add(time.Duration(float64(ticket.Add(1)-1) / o.rate * float64(time.Second)))
-					time.Sleep(time.Until(began))
+					startedAt = start.Add(time.Duration(float64(scheduledCount.Add(1)-1) / o.rate * float64(time.Second)))
+					time.Sleep(time.Until(startedAt))
 				}
-				again, err := run(ctx, index, value)
+				retryCount, err := run(ctx, index, value)
 				if err != nil {
 					errs[caller] = fmt.Errorf("%s of %s: %w", o.operation, keyOf(index), err)
 					return
 				}
-				retries.Add(int64(again))
-				latencies[caller] = append(latencies[caller], time.Since(began))
+				retries.Add(int64(retryCount))
+				latencies[caller] = append(latencies[caller], time.Since(startedAt))
 			}
 		})
 	}
@@ -114,7 +114,7 @@ func runLoop(ctx context.Context, o options, server Server) (Result, error) {
 
 type operation func(ctx context.Context, index int, value []byte) (retries int, err error)
 
-func operationOf(o options, server Server) (run operation, isLoad bool, err error) {
+func newOperation(o options, server Server) (run operation, isLoad bool, err error) {
 	put := func(ctx context.Context, index int, value []byte) (int, error) {
 		return 0, server.Put(ctx, keyOf(index), value)
 	}
@@ -161,7 +161,7 @@ func operationOf(o options, server Server) (run operation, isLoad bool, err erro
 		}, false, nil
 	case "txn-load":
 		return func(ctx context.Context, index int, value []byte) (int, error) {
-			return 0, server.Store(ctx, keyOf(index), value)
+			return 0, server.TxnPut(ctx, keyOf(index), value)
 		}, true, nil
 	case "txn-rmw":
 		return func(ctx context.Context, index int, value []byte) (int, error) {
@@ -169,7 +169,7 @@ func operationOf(o options, server Server) (run operation, isLoad bool, err erro
 		}, false, nil
 	case "txn-two":
 		return func(ctx context.Context, index int, value []byte) (int, error) {
-			return server.StoreTwo(ctx, keyOf(index), keyOf((index+o.records/2)%o.records), value)
+			return server.TxnPutTwo(ctx, keyOf(index), keyOf((index+o.records/2)%o.records), value)
 		}, false, nil
 	case "txn-lock":
 		locker, ok := server.(Locker)

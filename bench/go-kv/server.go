@@ -10,31 +10,31 @@ import (
 type Server interface {
 	Get(ctx context.Context, key []byte) ([]byte, error)
 	Put(ctx context.Context, key, value []byte) error
-	// Store writes a key so that ReadModifyWrite finds it.
-	Store(ctx context.Context, key, value []byte) error
+	// TxnPut writes a key in a transaction, so that ReadModifyWrite can read it.
+	TxnPut(ctx context.Context, key, value []byte) error
 	// ReadModifyWrite reads a key and writes value to it in one transaction, retrying on conflict. It returns the number
 	// of retries.
 	ReadModifyWrite(ctx context.Context, key, value []byte) (retries int, err error)
 	// BatchGet reads many keys in one call. A missing key is an error.
 	BatchGet(ctx context.Context, keys [][]byte) ([][]byte, error)
-	// StoreTwo writes value to both keys in one transaction, retrying on conflict.
-	StoreTwo(ctx context.Context, first, second, value []byte) (retries int, err error)
+	// TxnPutTwo writes value to both keys in one transaction, retrying on conflict.
+	TxnPutTwo(ctx context.Context, first, second, value []byte) (retries int, err error)
 	// MeanBatchSize is the mean number of requests in one message to the server, so far.
 	MeanBatchSize() float64
 	Close()
 }
 
-// Scanner is a server that reads keys in their order.
+// Scanner is a server that supports range scans.
 type Scanner interface {
 	// Scan returns the values of at most limit keys from start on.
 	Scan(ctx context.Context, start []byte, limit int) ([][]byte, error)
 }
 
-// Locker is a server that has pessimistic transactions.
+// Locker is a server that supports pessimistic transactions.
 type Locker interface {
 	// LockAndWrite locks the keys one after another, as the statements of a transaction do, and writes value to each. The
 	// keys are in order, so that there are no deadlocks. It returns the number of lock retries.
 	LockAndWrite(ctx context.Context, keys [][]byte, value []byte) (retries int, err error)
-	// TakeLockTimes returns how long each lock took since the last call.
+	// TakeLockTimes returns and resets the latencies of the locks acquired since the last call.
 	TakeLockTimes() []time.Duration
 }

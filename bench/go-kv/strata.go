@@ -65,7 +65,7 @@ func (s *strata) Scan(ctx context.Context, start []byte, limit int) ([][]byte, e
 	return values, err
 }
 
-func (s *strata) Store(ctx context.Context, key, value []byte) error {
+func (s *strata) TxnPut(ctx context.Context, key, value []byte) error {
 	txn, err := s.txn.Begin()
 	if err != nil {
 		return err
@@ -111,7 +111,7 @@ func (s *strata) BatchGet(ctx context.Context, keys [][]byte) ([][]byte, error) 
 	return values, nil
 }
 
-func (s *strata) StoreTwo(ctx context.Context, first, second, value []byte) (int, error) {
+func (s *strata) TxnPutTwo(ctx context.Context, first, second, value []byte) (int, error) {
 	for retries := 0; ; retries++ {
 		txn, err := s.txn.Begin()
 		if err != nil {
@@ -142,15 +142,15 @@ func (s *strata) LockAndWrite(ctx context.Context, keys [][]byte, value []byte) 
 	retries := 0
 	times := make([]time.Duration, 0, len(keys))
 	for _, key := range keys {
-		again, took, err := s.lock(ctx, txn, key)
+		retryCount, latency, err := s.lock(ctx, txn, key)
 		if err == nil {
 			err = txn.Set(key, value)
 		}
 		if err != nil {
 			return retries, errors.Join(err, txn.Rollback())
 		}
-		retries += again
-		times = append(times, took)
+		retries += retryCount
+		times = append(times, latency)
 	}
 	s.mutex.Lock()
 	s.lockTimes = append(s.lockTimes, times...)
@@ -158,22 +158,21 @@ func (s *strata) LockAndWrite(ctx context.Context, keys [][]byte, value []byte) 
 	return retries, txn.Commit(ctx)
 }
 
-// lock takes one lock, and returns how long that took. The first timestamp does not count, because it is not part of
-// the lock.
-func (s *strata) lock(ctx context.Context, txn *transaction.KVTxn, key []byte) (retries int, took time.Duration, err error) {
-	var began time.Time
+// lock acquires one lock and returns the latency, excluding the time to get the first for-update timestamp.
+func (s *strata) lock(ctx context.Context, txn *transaction.KVTxn, key []byte) (retries int, latency time.Duration, err error) {
+	var startedAt time.Time
 	for ; ; retries++ {
 		forUpdateTS, err := s.txn.GetTimestamp(ctx)
 		if err != nil {
 			return retries, 0, err
 		}
 		if retries == 0 {
-			began = time.Now()
+			startedAt = time.Now()
 		}
-		request := kv.NewLockCtx(forUpdateTS, kv.LockAlwaysWait, began)
+		request := kv.NewLockCtx(forUpdateTS, kv.LockAlwaysWait, startedAt)
 		request.InitReturnValues(1)
 		if err := txn.LockKeys(ctx, request, key); err == nil || !tikverr.IsErrWriteConflict(err) {
-			return retries, time.Since(began), err
+			return retries, time.Since(startedAt), err
 		}
 	}
 }

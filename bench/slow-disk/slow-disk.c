@@ -22,8 +22,8 @@
 #include <unistd.h>
 
 static struct timespec delay;
-static _Atomic uint64_t own_count;
-static _Atomic uint64_t *count = &own_count;
+static _Atomic uint64_t local_count;
+static _Atomic uint64_t *count = &local_count;
 static int64_t table_bytes_per_second;
 static int64_t disk_bytes;
 
@@ -49,7 +49,7 @@ __attribute__((constructor)) static void read_environment(void) {
   close(fd);
 }
 
-static void slow_down(void) {
+static void delay_sync(void) {
   atomic_fetch_add(count, 1);
   struct timespec left = delay;
   while (nanosleep(&left, &left) != 0) {
@@ -57,28 +57,28 @@ static void slow_down(void) {
 }
 
 int fsync(int fd) {
-  slow_down();
+  delay_sync();
   return (int)syscall(SYS_fsync, fd);
 }
 
 int fdatasync(int fd) {
-  slow_down();
+  delay_sync();
   return (int)syscall(SYS_fdatasync, fd);
 }
 
 /* A write to a file that was opened with O_DSYNC is a sync too. */
-static void slow_down_durable(int fd) {
+static void delay_if_dsync(int fd) {
   int flags = fcntl(fd, F_GETFL);
-  if (flags >= 0 && (flags & O_DSYNC) != 0) slow_down();
+  if (flags >= 0 && (flags & O_DSYNC) != 0) delay_sync();
 }
 
 ssize_t pwrite64(int fd, const void *bytes, size_t size, off64_t offset) {
-  slow_down_durable(fd);
+  delay_if_dsync(fd);
   return syscall(SYS_pwrite64, fd, bytes, size, offset);
 }
 
 ssize_t pwritev64(int fd, const struct iovec *chunks, int chunk_count, off64_t offset) {
-  slow_down_durable(fd);
+  delay_if_dsync(fd);
   return syscall(SYS_pwritev, fd, chunks, chunk_count, offset, 0);
 }
 
@@ -96,29 +96,29 @@ static const int64_t burst_ns = 100000000;
 
 /* A writer may be ahead of the limit by this much before it sleeps. Sleeping for each SST block would cost more CPU time than
  * compaction itself. */
-static const int64_t ahead_ns = 5000000;
+static const int64_t max_lead_ns = 5000000;
 
 /* The time at which the simulated disk finishes all SST writes so far. */
-static _Atomic int64_t tables_done_ns;
+static _Atomic int64_t sst_writes_done_ns;
 
 /* Each write reserves the next slice of disk time, and only its own thread waits for it. */
-static void wait_for_tables(size_t bytes) {
+static void throttle_sst_write(size_t bytes) {
   struct timespec time;
   clock_gettime(CLOCK_MONOTONIC, &time);
   int64_t now = time.tv_sec * second_ns + time.tv_nsec;
-  int64_t takes = (int64_t)((double)bytes / (double)table_bytes_per_second * (double)second_ns);
-  int64_t before = atomic_load(&tables_done_ns), done;
+  int64_t duration_ns = (int64_t)((double)bytes / (double)table_bytes_per_second * (double)second_ns);
+  int64_t before = atomic_load(&sst_writes_done_ns), done;
   do {
-    done = (before > now - burst_ns ? before : now - burst_ns) + takes;
-  } while (!atomic_compare_exchange_weak(&tables_done_ns, &before, done));
-  if (done - now < ahead_ns) return;
+    done = (before > now - burst_ns ? before : now - burst_ns) + duration_ns;
+  } while (!atomic_compare_exchange_weak(&sst_writes_done_ns, &before, done));
+  if (done - now < max_lead_ns) return;
   time.tv_sec = done / second_ns;
   time.tv_nsec = done % second_ns;
   while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &time, NULL) != 0) {
   }
 }
 
-static int is_table(int fd) {
+static int is_sst_file(int fd) {
   char link[32], path[4096];
   snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
   ssize_t length = readlink(link, path, sizeof path);
@@ -128,7 +128,7 @@ static int is_table(int fd) {
 /* LevelDB writes all its files with this function. fwrite does the same, and also takes an uncontended lock. */
 #undef fwrite_unlocked
 size_t fwrite_unlocked(const void *bytes, size_t size, size_t item_count, FILE *file) {
-  if (table_bytes_per_second > 0 && is_table(fileno(file))) wait_for_tables(size * item_count);
+  if (table_bytes_per_second > 0 && is_sst_file(fileno(file))) throttle_sst_write(size * item_count);
   return fwrite(bytes, size, item_count, file);
 }
 

@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 
-/** The next message that a forked process sends. Rejects when the process exits instead. */
+/** Resolves to the next IPC message from a child process. Rejects if the process exits first. */
 export async function nextMessage<T>(child: ChildProcess): Promise<T> {
   const settled = new AbortController()
   try {

@@ -23,7 +23,7 @@ export class Clone implements Disposable {
     return clone
   }
 
-  /** A clone in which the command can be run. */
+  /** Creates a clone, installs its dependencies and builds it. */
   static async built(commit: string): Promise<Clone> {
     const clone = await Clone.of(commit)
     await clone.npm('ci')
@@ -31,7 +31,7 @@ export class Clone implements Disposable {
     return clone
   }
 
-  /** `stratakv` of this commit, once it is built. */
+  /** Path of this clone's `stratakv` executable, which exists after a build. */
   get command(): string {
     return join(this.directory, 'packages', 'stratakv', 'dist', 'main.js')
   }

@@ -2,12 +2,12 @@ import type { Random } from '@stratakv/core'
 import type { Contender } from './rounds.ts'
 
 /**
- * Number of alternating inputs: enough that no result can be hoisted, and few enough to stay in cache, as a hot record
- * would.
+ * Number of inputs that a benchmark loop cycles through: enough that the JIT cannot hoist a result out of the loop, and
+ * few enough to stay in the CPU cache.
  */
 export const inputCount = 16
 
-/** Compares contenders on inputs of the given size. Ours is the first. */
+/** Compares implementations on inputs of the given size. The first is StrataKV's. */
 export type Compare = (name: string, inputBytes: number, contenders: readonly Contender[]) => void
 
 export function contender<Input>(

@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util'
 import { benches } from './registry.ts'
 import { createReport } from './report.ts'
 
-/** Fixed, so that two runs measure the same bytes unless the caller asks otherwise. */
+/** A fixed seed, so that runs use the same inputs unless `--seed` is given. */
 const defaultSeed = 6001
 
 const usage = 'npm run bench -- NAME [--json] [--quick] [--seed N] [--only WORD,WORD] [--against COMMIT]'
@@ -60,7 +60,7 @@ async function main(args: string[]): Promise<number> {
     quick,
     json,
     writeJson: (line) => console.log(line),
-    // With --json the table goes to stderr, so that stdout holds nothing but JSON lines.
+    // With --json the table goes to stderr, so that stdout contains only JSON lines.
     writeTable: (line) => (json ? console.error(line) : console.log(line)),
   })
   await bench.run({ quick, report, seed, against, wants })

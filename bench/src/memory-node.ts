@@ -1,6 +1,6 @@
 const anyPort = '127.0.0.1:0'
 
-/** Configuration of a node that keeps nothing on disk and listens on any free ports. */
+/** Configuration of an in-memory node that listens on ephemeral ports. */
 export const memoryNodeConfig = {
   'storage.engine': 'memory',
   'server.addr': anyPort,

@@ -12,7 +12,7 @@ export function newPlacementDriver(random: Random): Promise<PlacementDriver> {
   )
 }
 
-/** The metadata of a store that runs without a node. */
+/** Returns minimal store metadata for registering a store at `address` with PD. */
 export function storeAt(address: string): StoreDescription {
   return {
     address,

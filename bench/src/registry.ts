@@ -19,7 +19,7 @@ import { startBench } from './start/start.ts'
 import { tsoBench } from './tso/tso.ts'
 import { wasmBench } from './wasm.ts'
 
-/** Every benchmark, in the order in which the list shows them. A new one is one import and one entry. */
+/** All benchmarks, in the order in which they are listed. Register new benchmarks here. */
 export const benches: readonly Bench[] = [
   wasmBench,
   kvBench,

@@ -17,10 +17,10 @@ export interface Measurement {
   readonly shown?: Readonly<Record<string, string>>
 }
 
-/** Ours against one baseline in one case. */
+/** StrataKV's result relative to one baseline, in one case. */
 export interface Ratio {
   readonly case: string
-  /** Ours / theirs. */
+  /** StrataKV's value divided by the baseline's value. */
   readonly ratio: number
   /** The baseline's `impl`. */
   readonly against: string
@@ -28,12 +28,12 @@ export interface Ratio {
   readonly better: Better
 }
 
-/** Inputs as the header states them: sizes, counts, durability. */
+/** The benchmark parameters printed in the header, such as sizes, counts and durability settings. */
 export type BenchInputs = Readonly<Record<string, string | number | boolean | readonly (string | number)[]>>
 
 /** Collects one benchmark's results and prints them: JSON lines as they arrive, and a table at the end. */
 export interface Report {
-  /** The header line. Called once, before the first measurement. */
+  /** Prints the header. Must be called once, before the first measurement. */
   begin(inputs: BenchInputs): void
   measure(measurement: Measurement): void
   ratio(ratio: Ratio): void
@@ -43,7 +43,7 @@ export interface Report {
   end(): void
 }
 
-/** What a report writes to, and what its header names. */
+/** The header fields and output sinks of a report. */
 export interface ReportOptions {
   readonly bench: string
   readonly seed: number
@@ -79,7 +79,9 @@ export function createReport(options: ReportOptions): Report {
     begin(inputs) {
       json({ ...header, inputs })
       options.writeTable(`${bench}: ${header.cpu} x${header.cpuCount}, Node ${header.node}, seed ${header.seed}`)
-      options.writeTable(`inputs: ${JSON.stringify(inputs)}${options.quick ? ' (quick: not for quoting)' : ''}`)
+      options.writeTable(
+        `inputs: ${JSON.stringify(inputs)}${options.quick ? ' (quick run: results are not meaningful)' : ''}`,
+      )
     },
     measure(measurement) {
       measurements.push(measurement)
@@ -100,7 +102,10 @@ export function createReport(options: ReportOptions): Report {
   }
 }
 
-/** One row per measurement. Each case is named once, and a baseline's row shows how ours compares with it. */
+/**
+ * Formats one row per measurement. A case name appears only in its first row, and each baseline's row shows the ratio
+ * of StrataKV to that baseline.
+ */
 function table(measurements: readonly Measurement[], ratios: readonly Ratio[]): string[] {
   const shownTitles = [...new Set(measurements.flatMap((measurement) => Object.keys(measurement.shown ?? {})))]
   const titles = ['case', 'impl', 'value', 'unit', ...shownTitles, 'ours / theirs']
@@ -128,7 +133,7 @@ function table(measurements: readonly Measurement[], ratios: readonly Ratio[]): 
   return [line(titles), line(widths.map((width) => '-'.repeat(width))), ...rows.map(line)]
 }
 
-/** Four significant digits: more would be noise. */
+/** Rounds to four significant digits. Further digits would be noise. */
 function significant(value: number): number {
   return Number(value.toPrecision(4))
 }

@@ -1,9 +1,12 @@
 import { type Random, randomBelow } from '@stratakv/core'
 
-/** One side of a comparison of small synchronous operations. */
+/** One implementation in a microbenchmark of small synchronous operations. */
 export interface Contender {
   readonly impl: string
-  /** Runs the operation `count` times in a loop of its own and returns a number that depends on every result. */
+  /**
+   * Runs the operation `count` times and returns a number that depends on every result, to prevent dead code
+   * elimination.
+   */
   run(count: number): number
 }
 
@@ -43,7 +46,7 @@ export function rotateForRound<T>(servers: readonly T[], round: number): T[] {
   return [...servers.slice(first), ...servers.slice(0, first)]
 }
 
-/** Finds how many operations fill a trial, after running enough of them to trigger the optimizing compiler. */
+/** Warms up the optimizing compiler, and returns the number of operations that take about `trialMs`. */
 function calibrate(contender: Contender, trialMs: number): number {
   const warmupNs = 30e6
   let count = 64

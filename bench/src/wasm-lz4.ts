@@ -4,14 +4,17 @@ import { compressSync, uncompressSync } from 'lz4-napi'
 import { type Compare, contender, inputCount, randomInputs } from './kernel-contender.ts'
 
 export const lz4Notes = [
-  'LZ4: from a JavaScript array to a fresh array, both sides with a four-byte raw length in front of the block. Ours',
-  '  compresses into a reusable buffer and copies that into a fresh one; lz4-napi (lz4_flex) returns a Buffer. Each side',
+  'LZ4: from a JavaScript array to a fresh array, all implementations with a four-byte raw length in front of the block. Ours',
+  '  compresses into a reusable buffer and copies that into a fresh one; lz4-napi (lz4_flex) returns a Buffer. Each one',
   '  decompresses what lz4-napi has compressed. stratakv-in-place: source and target in WASM memory, nothing allocated.',
 ]
 
 const lengthBytes = 4
 
-/** LZ4 of JSON-like text, which shrinks to a half or a third, and of random bytes, which do not. */
+/**
+ * Compares LZ4 implementations on JSON-like text, which compresses to a half or a third of its size, and on
+ * incompressible random bytes.
+ */
 export function compareLz4(compare: Compare, random: Random): void {
   const compressor = createCompressor()
   const reference = createReferenceCompressor()
@@ -26,7 +29,8 @@ export function compareLz4(compare: Compare, random: Random): void {
     ] as const) {
       const kernels = createKernels()
       const bound = lz4CompressBound(length)
-      // The target follows the sources for compression, and the blocks for decompression.
+      // The arena holds the inputs (raw data for compression, blocks for decompression), followed by the output
+      // buffer.
       kernels.reserveArena((inputCount + 1) * bound)
       const sources = inputs.map((input, index) => {
         kernels.view().set(input, kernels.arenaStart + index * length)
@@ -73,7 +77,7 @@ export function compareLz4(compare: Compare, random: Random): void {
   }
 }
 
-/** Records as an application would send them: few names, numbers that differ, tags that repeat. */
+/** Generates realistic JSON records, with a few distinct names, random numbers and repeating tags. */
 function jsonInputs(length: number, random: Random): Uint8Array[] {
   const names = ['alice', 'bob', 'carol', 'dave', 'erin', 'frank']
   return Array.from({ length: inputCount }, () => {

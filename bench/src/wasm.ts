@@ -16,9 +16,9 @@ import { measureInRounds } from './rounds.ts'
 import { compareLz4, lz4Notes } from './wasm-lz4.ts'
 
 const notes = [
-  'stratakv: what the package chooses. For JavaScript arrays: the kernel for CRC-32 below 512 B and for CRC-64,',
-  '  @node-rs/crc32 (an optional peer) for longer CRC-32, TypeScript for key encoding. In WASM memory: the kernel in place,',
-  '  from 512 B on createChecksum on a view, as the README advises.',
+  'stratakv: the implementation that the package selects. For JavaScript arrays: the WASM kernel for CRC-32 below 512 B and for CRC-64,',
+  '@node-rs/crc32 (an optional peer) for longer CRC-32, TypeScript for key encoding. In WASM memory: the kernel in place,',
+  '  or, from 512 B, createChecksum on a view, as the README recommends.',
   'stratakv-kernel: the kernel alone, with the copies it needs. reference: plain TypeScript on JavaScript arrays.',
   'Native libraries read JavaScript arrays in every case.',
 ]
@@ -124,7 +124,7 @@ export const wasmBench: Bench = {
   },
 }
 
-/** Ours is the first entry; every other gets a ratio. */
+/** Reports all implementations, and the ratio of the first (StrataKV) to each of the others. */
 function reportCase(context: BenchContext, name: string, inputBytes: number, mediansNs: Map<string, number>): void {
   const entries = [...mediansNs]
   for (const [impl, ns] of entries) {

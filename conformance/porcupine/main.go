@@ -38,8 +38,9 @@ var register = porcupine.Model{
 	},
 }
 
-// resolve decides the swaps of unknown outcome, each of which would double the search. Values are unique and every operation reports the
-// value it found. So a swap whose value was found took effect at some time after its call, and any other can be left out.
+// resolve eliminates the swaps with an unknown outcome, each of which would double the search space. Values are unique
+// and every operation reports the value that it found. So a swap whose value was observed took effect at some time
+// after its invocation, and all other unknown swaps can be dropped.
 func resolve(ops []operation) (history []porcupine.Operation) {
 	found := map[string]bool{}
 	var end int64
@@ -76,13 +77,13 @@ func main() {
 		exitOn(err)
 		byKey[op.Key] = append(byKey[op.Key], op)
 	}
-	drawn := false
+	visualized := false
 	for key, ops := range byKey {
 		result, info := porcupine.CheckOperationsVerbose(register, resolve(ops), timeout)
 		fmt.Println(result, key)
-		if result == porcupine.Illegal && !drawn {
+		if result == porcupine.Illegal && !visualized {
 			exitOn(porcupine.VisualizePath(register, info, os.Args[1]+".html"))
-			drawn = true
+			visualized = true
 		}
 	}
 }

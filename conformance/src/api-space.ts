@@ -1,13 +1,13 @@
 import { keyspaceKey } from '@stratakv/api-v2'
 import { encodeBytes } from '@stratakv/wasm'
 
-/** Which keys an application uses: those of a server of V1TTL, or a keyspace in API V2. */
+/** The API version that a client uses: V1TTL, or V2 with a keyspace. */
 export type ApiSpace =
   | { readonly version: 'v1ttl' }
-  /** Without a name the keyspace is `DEFAULT`. */
+  /** If `keyspace` is omitted, the `DEFAULT` keyspace is used. */
   | { readonly version: 'v2'; readonly keyspace?: string }
 
-/** Lines of TOML for a server that has this space. */
+/** Returns the TOML configuration of a server that supports the API mode. */
 export function serverConfig({ version }: ApiSpace): string {
   return `[storage]\napi-version = ${version === 'v2' ? 2 : 1}\nenable-ttl = true\n`
 }
@@ -18,19 +18,19 @@ export async function createKeyspace(pdAddress: string, name: string): Promise<n
   return id
 }
 
-/** The user's key as it appears in region boundaries. */
+/** Encodes a user key in the form used in region boundaries. */
 export function regionKey({ version }: ApiSpace, mode: 'raw' | 'txn', keyspaceId: number, key: string): Uint8Array {
   const bytes = new TextEncoder().encode(key)
   if (version === 'v2') return encodeBytes(keyspaceKey(mode, keyspaceId, bytes))
   return mode === 'raw' ? bytes : encodeBytes(bytes)
 }
 
-/** Splits regions, and resolves when each of the keys begins one. */
+/** Splits regions at `keys`, and resolves when each key is the start key of a region. */
 export async function splitRegions(pdAddress: string, keys: readonly Uint8Array[]): Promise<void> {
   const hex = keys.map((key) => Buffer.from(key).toString('hex'))
   const response = await post(pdAddress, 'v1/regions/split', { split_keys: hex })
   const { 'processed-percentage': percentage } = response as { 'processed-percentage': number }
-  if (percentage !== 100) throw new Error(`${percentage}% of ${keys.length} splits were done`)
+  if (percentage !== 100) throw new Error(`only ${percentage}% of ${keys.length} splits completed`)
 }
 
 async function post(pdAddress: string, path: string, body: object): Promise<unknown> {

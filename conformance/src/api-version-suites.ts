@@ -2,7 +2,10 @@ import { type ApiSpace, createKeyspace, regionKey, serverConfig, splitRegions } 
 import type { Language, ProgramName } from './client-programs.ts'
 import { onFreshNode, runChecks, type Suite } from './client-suites.ts'
 
-/** In the middle of what the programs scan, sum and delete, so that these span several regions. */
+/**
+ * Split keys inside the ranges that the test programs scan, checksum and delete, so that those operations span several
+ * regions.
+ */
 const splitKeys = {
   raw: [
     'raw/batch-scan/000040',
@@ -20,8 +23,8 @@ const splitKeys = {
 } as const
 
 /**
- * client-rust sends a reverse scan of several regions to the lowest of them, which does not have the first key. And it applies the limit of a
- * batch scan to each region.
+ * Split keys that are omitted for client-rust, which sends a multi-region reverse scan to the lowest region instead of
+ * the highest, and applies the limit of a batch scan per region.
  */
 const unsplitForRust: readonly string[] = ['raw/batch-scan/000040', 'raw/reverse/000150']
 
@@ -31,12 +34,12 @@ interface SpaceSuite {
   readonly program: ProgramName
   readonly command: 'raw' | 'txn'
   readonly space: ApiSpace
-  /** Arguments that select the API space in the program. */
+  /** Command-line arguments that select the API mode in the test program. */
   readonly spaceArgs: readonly string[]
   readonly slow?: string
 }
 
-/** A program that also runs in V1, on a server of another API version and over split regions. */
+/** Creates a suite that runs one of the API V1 test programs under another API version, with pre-split regions. */
 function spaceSuite({ name, language, program, command, space, spaceArgs, slow }: SpaceSuite): Suite {
   return {
     name,
@@ -63,7 +66,7 @@ const keyspace = 'orders'
 const inKeyspace: ApiSpace = { version: 'v2', keyspace }
 const inDefault: ApiSpace = { version: 'v2' }
 
-/** Three applications in one cluster; none sees the keys of the others. */
+/** Checks that three applications in one cluster are isolated from each other's keys. */
 const neighbors: Suite = {
   name: 'neighbors',
   languages: ['go'],

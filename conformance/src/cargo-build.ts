@@ -7,19 +7,19 @@ import type { ClientProgram } from './client-programs.ts'
 const maxBuildMs = 30 * 60_000
 
 export interface CargoBuild {
-  /** The directory `conformance`. */
+  /** Path of the `conformance` directory. */
   readonly conformanceDir: string
-  /** Directory of the crate in there. */
+  /** The crate's directory, relative to `conformanceDir`. */
   readonly crate: string
   readonly profile: 'debug' | 'release'
 }
 
 /**
- * Builds a crate, with the versions that its Cargo.lock names. Returns a function that finds its programs in `.bin`.
+ * Builds a crate with the versions pinned in its Cargo.lock. Returns a function that looks up its binaries in `.bin`.
  *
- * Cargo's intermediate output stays in `.bin/cargo`, or in `CARGO_TARGET_DIR`, which several clones may share. So the
- * programs are copied: another clone may build its own in the same place.
- * @throws ProgramFailedError with the compiler's last lines
+ * Cargo's target directory is `.bin/cargo`, or `CARGO_TARGET_DIR`, which several clones may share. The binaries are
+ * copied out of it, because another clone's build may overwrite them.
+ * @throws ProgramFailedError with the last lines of the compiler output
  */
 export async function cargoBuild(
   { conformanceDir, crate, profile }: CargoBuild,

@@ -53,7 +53,7 @@ export class ChildProgram {
       env: { ...process.env, ...options.env },
       stdio: [options.hasStdin ? 'pipe' : 'ignore', 'pipe', 'pipe'],
     })
-    // A line written to a process that has just exited is lost. `ended` reports the exit.
+    // A line written to a process that has just exited is lost. `exited` reports the exit.
     child.stdin?.on('error', () => {})
     this.child = child
     running.add(child)
@@ -69,7 +69,7 @@ export class ChildProgram {
         void Promise.all(drained).then(() => resolve({ code, signal }))
       })
     })
-    // A failed start surfaces when `ended` is awaited. Until then it must not be an unhandled rejection.
+    // A spawn failure surfaces when `exited` is awaited. Until then it must not be an unhandled rejection.
     this.ended.catch(() => {})
   }
 
@@ -82,7 +82,7 @@ export class ChildProgram {
     this.child.stdin?.write(`${line}\n`)
   }
 
-  /** Sends a signal to this process alone. Does nothing once it has ended. */
+  /** Sends a signal to this process only. Does nothing if it has exited. */
   signal(signal: NodeJS.Signals): void {
     if (running.has(this.child)) this.child.kill(signal)
   }

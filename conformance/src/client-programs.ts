@@ -1,24 +1,24 @@
 /** The test programs, named after the client that they use. */
 export type ProgramName =
-  /** Ours, on the client-go of July 2022. */
+  /** Our test programs, built with client-go from July 2022. */
   | 'clients2022'
-  /** The same programs on the newest client-go. */
+  /** The same programs, built with the latest client-go. */
   | 'clientsHead'
   /** The workloads of go-ycsb and its driver for TiKV, both unmodified. */
   | 'goYcsb'
-  /** Ours, on client-rust. */
+  /** Our test programs, built with client-rust. */
   | 'rust'
-  /** Ours, on client-java. */
+  /** Our test programs, built with client-java. */
   | 'java'
-  /** Ours, on the raft-engine crate that TiKV 6.1 ran. */
+  /** Our test program, built with the raft-engine crate version that TiKV 6.1 used. */
   | 'raftEngine02'
-  /** The same on the newest. */
+  /** The same program, built with the latest raft-engine crate. */
   | 'raftEngine04'
 
 /** A toolchain that a suite needs. */
 export type Language = 'go' | 'rust' | 'java' | 'raft-engine'
 
-/** What to start, and the arguments that come before the program's own. */
+/** An executable, and the arguments that precede the test program's own arguments. */
 export interface ClientProgram {
   readonly command: string
   readonly args: readonly string[]
@@ -32,11 +32,15 @@ export interface Toolchain {
   /** Shown when the toolchain is missing: what to install, and why. */
   readonly installHint: string
   find(): Promise<{ readonly version: string } | { readonly missing: string }>
-  /** Builds into `.bin/` of the directory. Throws ProgramFailedError with the compiler's last lines. */
+  /**
+   * Builds the programs into `conformanceDir/.bin`.
+   *
+   * @throws ProgramFailedError with the last lines of the compiler output
+   */
   build(conformanceDir: string): Promise<BuiltPrograms>
 }
 
-/** What was built. Suites may only request programs of the languages that they name. */
+/** The test programs that were built. A suite may only request programs of the languages that it declares. */
 export class ClientPrograms {
   private readonly built: BuiltPrograms
 

@@ -3,7 +3,7 @@ import type { ClientProgram, ClientPrograms, Language, ProgramName } from './cli
 import { StrataNode, type StrataNodeOptions } from './strata-node.ts'
 import type { Tally } from './tally.ts'
 
-/** What a suite is given. */
+/** The programs, reporter and options that the runner passes to a suite. */
 export interface SuiteContext {
   readonly programs: ClientPrograms
   readonly tally: Tally
@@ -13,16 +13,16 @@ export interface SuiteContext {
   readonly checksLatency: boolean
   /** For randomized suites: the seed of a failure to reproduce. */
   readonly seed?: number
-  /** Number of keys, for suites that support it. Each has its own default. */
+  /** Number of keys, for suites that support `--records`. Each suite has its own default. */
   readonly recordCount?: number
 }
 
-/** A group of checks on its own node. `name` is the argument for `--only`. */
+/** A group of checks that runs on its own node or cluster. `name` is the argument of `--only`. */
 export interface Suite {
   readonly name: string
   /** The toolchains of all programs that it runs. The suite is skipped if one is missing. */
   readonly languages: readonly Language[]
-  /** Left out of `--fast`, and why. */
+  /** If set, `--fast` skips the suite and prints this reason. */
   readonly slow?: string
   run(context: SuiteContext): Promise<void>
 }
@@ -59,7 +59,10 @@ export async function runChecks(
   }
 }
 
-/** Runs `body` on a fresh node, checks that the node is still there at the end and stops cleanly, and leaves nothing behind. */
+/**
+ * Runs `body` on a fresh node, checks that the node is still running afterwards and shuts down cleanly, and deletes its
+ * data.
+ */
 export async function onFreshNode(
   tally: Tally,
   suite: string,
@@ -78,7 +81,7 @@ export async function onFreshNode(
   }
 }
 
-/** One program of ours against a fresh node. */
+/** Creates a suite that runs one test program against a fresh node. */
 function clientSuite(
   name: string,
   language: Language,
@@ -148,7 +151,7 @@ export const clientSuites: readonly Suite[] = [
   clientSuite('txn-head', 'go', 'clientsHead', 'txn'),
   clientSuite('pessimistic-2022', 'go', 'clients2022', 'pessimistic', { slow: 'pessimistic-head checks the same' }),
   clientSuite('pessimistic-head', 'go', 'clientsHead', 'pessimistic'),
-  // One process on each revision: they must also agree with one another.
+  // Runs one worker on each client-go revision, to check that the revisions interoperate.
   clientSuite('counters', 'go', 'clientsHead', 'counters', {
     extraArgs: (programs) => ['--other-worker', programs.get('clients2022').command, '--seconds', '2'],
   }),

@@ -6,7 +6,7 @@ import { firstAcknowledgement, ServiceGaps } from './service-gaps.ts'
 import { StrataCluster } from './strata-cluster.ts'
 import type { Api } from './ycsb.ts'
 
-/** Lines of configuration with which elections take one to two seconds. */
+/** TOML configuration that shortens the election timeout to between one and two seconds. */
 export const quickElections = `[raftstore]
 raft-base-tick-interval = "100ms"
 pd-heartbeat-tick-interval = "1s"
@@ -14,13 +14,17 @@ pd-store-heartbeat-tick-interval = "1s"
 `
 const maxWriterStopMs = 60_000
 
-/** What a load needs of a cluster. */
+/** The cluster operations that {@link runUnderLoad} needs. */
 export interface LoadedCluster {
   /** Address of PD, for clients. */
   readonly pdAddress: string
-  /** Removed by `remove`. The writer's journal is there, too. */
+  /** Root directory of the cluster's data and of the writer's journal. `remove` deletes it. */
   readonly directory: string
-  /** Shuts all processes down gracefully. @throws if one fails to */
+  /**
+   * Shuts all processes down gracefully.
+   *
+   * @throws if a process does not exit cleanly
+   */
   stop(): Promise<void>
   /** Kills the remaining processes and deletes the data. */
   remove(): Promise<void>
@@ -40,8 +44,8 @@ export interface LoadOptions {
 }
 
 /**
- * {@link underLoad} with PD and three stores, one process each. `config` has extra TOML for the stores, starting in
- * `[raftstore]`.
+ * Calls {@link runUnderLoad} with PD and three stores, one process each. `config` is extra TOML for the stores; its
+ * first lines belong to the `[raftstore]` table.
  */
 export function underClusterLoad(
   context: SuiteContext,

@@ -2,14 +2,14 @@ import { createServer } from 'node:net'
 import { type Random, randomBelow, systemRandom } from '@stratakv/core'
 
 /**
- * Below the ephemeral port range, so that a killed server finds its port free again even though its clients keep
- * dialing.
+ * Ports are chosen below the ephemeral range, so that no client socket takes the port of a killed server before it
+ * restarts.
  */
 const minPort = 20_000
 const maxPort = 32_000
 const maxAttempts = 200
 
-/** Loopback ports that were free when checked. */
+/** Returns `count` loopback ports that were free when checked. */
 export async function freePorts(count: number, random: Random = systemRandom()): Promise<number[]> {
   const ports = new Set<number>()
   for (let attempt = 0; attempt < maxAttempts && ports.size < count; attempt++) {

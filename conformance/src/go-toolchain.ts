@@ -5,7 +5,7 @@ import type { ClientProgram, Toolchain } from './client-programs.ts'
 /** A first build on a cold cache fetches and compiles some four hundred packages. */
 const maxBuildMs = 30 * 60_000
 
-/** The Go command of this machine, or why there is none. */
+/** Returns the version of the installed Go toolchain, or the reason why it is unavailable. */
 export async function findGo(): Promise<{ readonly version: string } | { readonly missing: string }> {
   try {
     const { code, lines } = await runProgram('go', ['env', 'GOVERSION'], 60_000)
@@ -23,10 +23,11 @@ export async function buildGo(moduleDir: string, packagePath: string, program: s
   return program
 }
 
-/** The Go build cache makes every build but the first a matter of seconds. */
+/** The Go toolchain. Because of Go's build cache, only the first build takes more than a few seconds. */
 export const goToolchain: Toolchain = {
   language: 'go',
-  installHint: 'install Go 1.26 to run client-go, go-ycsb, and the checks of what other clients wrote through kills',
+  installHint:
+    'install Go 1.26 to run client-go and go-ycsb, and to verify the data that the Rust and Java clients write in the SIGKILL tests',
   find: findGo,
   async build(conformanceDir) {
     const build = async (module: string, packagePath: string, name: string): Promise<ClientProgram> => {

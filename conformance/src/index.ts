@@ -1,7 +1,7 @@
 /**
- * @packageDocumentation Real clients against StrataKV. The exports are shared with the benchmarks: a node run as users
- * run it, child process helpers, programs built from pinned modules, and test data generated identically in two
- * languages.
+ * @packageDocumentation Conformance tests that run real TiKV clients against StrataKV. The exports are shared with the
+ * benchmarks: helpers to run nodes and other child processes, programs built from pinned modules, and test data that is
+ * generated identically in TypeScript and Rust.
  */
 export { regionKey, splitRegions } from './api-space.ts'
 export { ChildProgram, type ExitStatus, ProgramFailedError, type ProgramOptions, runProgram } from './child-program.ts'

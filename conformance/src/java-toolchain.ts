@@ -6,13 +6,16 @@ import type { Toolchain } from './client-programs.ts'
 /** A first build fetches Maven's own plugins as well. */
 const maxBuildMs = 15 * 60_000
 
-/** pom.xml pins the client and the plugins; classes stay in `.bin/java-suite`, what is fetched in Maven's own repository. */
+/**
+ * The Java toolchain. pom.xml pins the client and the plugins. Classes are written to `.bin/java-suite`, and
+ * dependencies are cached in the local Maven repository.
+ */
 export const javaToolchain: Toolchain = {
   language: 'java',
   installHint: 'install a JDK of Java 17 or newer and Maven to run client-java',
   async find() {
     try {
-      // A runtime without a compiler is no help, so check both.
+      // Check for `javac` as well as Maven, because a JRE alone is not enough.
       const compiler = await runProgram('javac', ['-version'], 60_000)
       const maven = await runProgram('mvn', ['-B', '-version'], 60_000)
       const version = /^javac ([\w.]+)/m.exec(compiler.lines.join('\n'))?.[1]

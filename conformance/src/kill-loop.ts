@@ -12,7 +12,7 @@ import type { Api } from './ycsb.ts'
  * running.
  */
 const minAcknowledged = 300
-/** A client that has lost its store backs off for seconds, not for minutes. */
+/** Timeout for the writer to make progress after a restart. Client backoff takes seconds, not minutes. */
 const maxProgressMs = 90_000
 const pollIntervalMs = 50
 const maxWriterStopMs = 60_000
@@ -58,7 +58,7 @@ function killSuite({ name, api, language, writer: writerName, slow, ...options }
           if (end.code !== 0)
             tally.fail(`${name}/writer`, `exited with ${end.signal ?? end.code}: ${lines.join(' | ')}`)
         }
-        // The last kill hits a node that has had no idle time to flush.
+        // Kill the node once more right after the last write, before it has had idle time to flush.
         await node.kill()
         await node.restart()
         tally.pass(`${name}/restarts`, `${killCount + 1} kills, ${await lineCount(journal)} acknowledgements`)

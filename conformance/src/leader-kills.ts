@@ -9,15 +9,15 @@ const downMs = 3000
 const maxGapMs = 5000
 
 /**
- * Three stores under load, one process each. The leader of all data is killed every 15 s and restarted 3 s later. Every
- * acknowledged write must survive, and writers must never stall for long.
+ * Runs three stores under load, one process each. The store that leads all data is killed every 15 s and restarted 3 s
+ * later. Every acknowledged write must survive, and writes must not stall for longer than `maxGapMs`.
  */
 function leaderKillSuite(api: Api): Suite {
   const name = `kill-leader-${api}`
   return {
     name,
     languages: ['go'],
-    slow: 'a minute of kills',
+    slow: 'kills stores for a full minute',
     run: (context) =>
       underClusterLoad(context, { name, api }, async ({ cluster, gaps, clock }) => {
         const { tally, long, checksLatency } = context
@@ -30,7 +30,7 @@ function leaderKillSuite(api: Api): Suite {
           await sleep(clock, killEveryMs - downMs)
         }
         const gapMs = gaps.takeLongestMs()
-        const text = `${killCount} kills, longest gap ${gapMs} ms of ${maxGapMs}`
+        const text = `${killCount} kills, longest gap ${gapMs} ms (limit ${maxGapMs} ms)`
         if (!checksLatency || gapMs <= maxGapMs) tally.pass(`${name}/service`, text)
         else tally.fail(`${name}/service`, text)
       }),

@@ -23,7 +23,7 @@ export interface Machine {
 /** A self-contained cluster of three machines, each started with one command as an operator would. */
 export class MachineCluster implements LoadedCluster {
   readonly directory: string
-  /** PD of the first machine. Clients learn the others from it. */
+  /** PD address of the first machine. Clients discover the other members through it. */
   readonly pdAddress: string
   readonly machines: readonly Machine[]
   readonly #clock: Clock
@@ -45,7 +45,11 @@ export class MachineCluster implements LoadedCluster {
     }))
   }
 
-  /** @param config lines of TOML for every machine. Resolves when the first region has a voter on each. */
+  /**
+   * Creates and starts a cluster. Resolves when the first region has a voter on each machine.
+   *
+   * @param config TOML configuration for every machine
+   */
   static async start(config: string, clock: Clock = systemClock()): Promise<MachineCluster> {
     const cluster = await MachineCluster.create(config, clock)
     try {
@@ -57,7 +61,7 @@ export class MachineCluster implements LoadedCluster {
     }
   }
 
-  /** Prepares the directory and the ports, and starts nothing. */
+  /** Prepares the directory and the ports without starting any process. */
   static async create(config: string, clock: Clock): Promise<MachineCluster> {
     const ports = await freePorts(2 * machineCount)
     const directory = await mkdtemp(join(tmpdir(), 'stratakv-machines-'))
@@ -68,7 +72,7 @@ export class MachineCluster implements LoadedCluster {
   /** Resolves when the first region has a voter on each machine. */
   async start(): Promise<void> {
     await Promise.all(this.machines.map(({ process }) => process.start(this.#clock)))
-    await poll(this.#clock, maxStartMs, `no ${machineCount} replicas`, async () => {
+    await poll(this.#clock, maxStartMs, `the first region did not reach ${machineCount} replicas`, async () => {
       const [first] = await this.regions()
       assert(first && voterCount(first) >= machineCount, `the first region is ${JSON.stringify(first)}`)
     })

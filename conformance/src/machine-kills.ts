@@ -42,13 +42,13 @@ function machineKillSuite(api: Api): Suite {
           }
           const killCount = rounds.leaderCount + rounds.machines.length
           const writesGapMs = load.gaps.takeLongestMs()
-          const text = `${killCount} kills, longest gap ${writesGapMs} ms for writes, ${watch.longestGapMs} ms for timestamps, of ${maxGapMs}`
+          const text = `${killCount} kills, longest gap ${writesGapMs} ms for writes, ${watch.longestGapMs} ms for timestamps (limit ${maxGapMs} ms)`
           const isInTime = Math.max(writesGapMs, watch.longestGapMs) <= maxGapMs
           if (!checksLatency || isInTime) tally.pass(`${name}/service`, text)
           else tally.fail(`${name}/service`, text)
           const [first] = watch.faults
           if (first === undefined) tally.pass(`${name}/timestamps`, `${watch.count}, all unique and monotonic`)
-          else tally.fail(`${name}/timestamps`, `${watch.faults.length} faults, the first: ${first}`)
+          else tally.fail(`${name}/timestamps`, `${watch.faults.length} violations, the first: ${first}`)
         },
       ),
   }

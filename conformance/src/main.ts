@@ -40,8 +40,8 @@ const conformanceDir = fileURLToPath(new URL('..', import.meta.url))
 const toolchains: readonly Toolchain[] = [goToolchain, rustToolchain, javaToolchain, raftEngineToolchain]
 
 /**
- * Number of suites that run at the same time with `--fast`. Clients wait for timeouts, locks and restarts most of the
- * time. Without `--fast` suites run one after another, because they check latencies.
+ * Number of suites that run concurrently with `--fast`; clients mostly wait for timeouts, locks and restarts. Without
+ * `--fast`, suites run sequentially because they check latencies.
  */
 const fastConcurrency = 2
 
@@ -124,8 +124,8 @@ function wrongArguments(
 }
 
 /**
- * Builds for each language that some suite needs. A missing toolchain is a skip, or a failure in CI. Other languages
- * continue.
+ * Builds the programs of each language that a selected suite needs. A missing toolchain is reported as skipped, or as
+ * failed in CI, and does not affect the other languages.
  */
 async function buildPrograms(
   tally: Tally,

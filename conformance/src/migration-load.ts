@@ -1,7 +1,7 @@
 import { ChildProgram, ProgramFailedError } from './child-program.ts'
 import type { ClientProgram } from './client-programs.ts'
 
-/** Clients that a load uses: of API V1, of API V2, or both for the same keys. */
+/** The API version of the load generator's clients. With `both`, V1 and V2 clients access the same keys. */
 export type LoadClients = 'v1' | 'v2' | 'both'
 
 /** The results of one phase of the workload. */
@@ -15,14 +15,14 @@ export interface LoadPhase {
   /** Requests that failed after the client's retries were exhausted. */
   readonly failed: number
   readonly firstFailure: string
-  /** Reads that did not return what was written. */
+  /** Number of reads that did not return the value that was written. */
   readonly wrong: number
   readonly firstWrong: string
 }
 
 /**
- * Each caller sends one request at a time. With too few, a slow phase cannot reach its rate, and latencies grow for as long as it lasts. 64 reach
- * 500 requests a second if a request takes no longer than 128 ms.
+ * Number of concurrent callers, each with one request in flight. With too few, a slow phase falls behind its target
+ * rate and latencies keep growing. 64 callers sustain 500 requests per second at latencies of up to 128 ms.
  */
 const callerCount = 64
 
@@ -34,7 +34,10 @@ export interface MigrationLoadOptions {
   readonly opsPerSecond: number
 }
 
-/** The program `migration-load` of client-go: it reads and writes raw keys at a steady rate, and knows what every key must have. */
+/**
+ * Controls the client-go program `migration-load`, which reads and writes raw keys at a steady rate and tracks the
+ * expected value of every key.
+ */
 export class MigrationLoad {
   readonly phases: LoadPhase[] = []
   readonly #program: ChildProgram
@@ -55,7 +58,7 @@ export class MigrationLoad {
     })
   }
 
-  /** Resolves when all records are written, through clients of API V1. */
+  /** Starts the program, and resolves when it has written all records through API V1. */
   static async start(program: ClientProgram, options: MigrationLoadOptions): Promise<MigrationLoad> {
     const load = new MigrationLoad(program, options)
     await load.#nextReport('no records were loaded')
@@ -71,7 +74,11 @@ export class MigrationLoad {
     if (!isFirst) await this.#phase()
   }
 
-  /** Ends the load, and compares all keys. Resolves to their number. @throws ProgramFailedError when a key is not as it must be */
+  /**
+   * Stops the load and verifies all keys. Resolves to the number of keys checked.
+   *
+   * @throws ProgramFailedError if a key has an unexpected value
+   */
   async end(clients: LoadClients): Promise<number> {
     this.#program.writeLine(`end ${clients}`)
     await this.#phase()
@@ -99,7 +106,7 @@ export class MigrationLoad {
     this.#waiting = undefined
   }
 
-  /** The next line of JSON. One is awaited at a time. */
+  /** Resolves to the program's next JSON line. Must not be called concurrently. */
   async #nextReport(failure: string): Promise<Line> {
     const ended = this.#program.ended.then(() => {
       throw new ProgramFailedError('migration-load', `${failure}: ${this.#lines.slice(-5).join(' | ')}`)

@@ -7,12 +7,15 @@ import { commandPath } from './ready-program.ts'
 import { type ClusterProcess, StrataCluster } from './strata-cluster.ts'
 
 const maxCommandMs = 15 * 60_000
-/** A commit that was aborted because a store was down is retried. */
+/** Maximum number of commit attempts. A commit is aborted if a store is down, and is then retried. */
 const maxCommitAttempts = 10
 /** Clients of API V1 must be idle for this long before a commit. */
 const idleMs = 11_000
 const downMs = 2000
-/** A phase without kills may be this much slower than before the migration. */
+/**
+ * Maximum ratio of a phase's p99 latency to that before the migration. It does not apply to phases in which a store is
+ * killed.
+ */
 const maxP99Ratio = 2
 
 interface Size {
@@ -50,7 +53,7 @@ function onlineMigrationSuite(end: 'commit' | 'rollback'): Suite {
   return {
     name,
     languages: ['go'],
-    ...(end === 'rollback' && { slow: 'online-migration-commit has the same phases but the last' }),
+    ...(end === 'rollback' && { slow: 'online-migration-commit covers all phases except the last' }),
     async run({ programs, tally, long: isLong, checksLatency, recordCount }: SuiteContext) {
       const clock = systemClock()
       const usual = isLong ? long : short
@@ -94,7 +97,7 @@ function onlineMigrationSuite(end: 'commit' | 'rollback'): Suite {
         await load.next('after', last)
         await sleep(clock, size.steadyMs)
         const keyCount = await load.end(last)
-        tally.pass(`${name}/every-key`, `${keyCount} keys have what was written last`)
+        tally.pass(`${name}/every-key`, `${keyCount} keys have their last written value`)
         checkPhases(load.phases, { name, tally, checksLatency })
         await cluster.stop()
         tally.pass(`${name}/clean-shutdown`)
@@ -124,10 +127,10 @@ function checkPhases(
     const check = `${name}/${phase.replaceAll(',', '').replaceAll(' ', '-')}`
     const text = `${requests} requests, p50 ${p50Ms} ms, p99 ${p99Ms} ms, longest ${maxMs} ms`
     const isSlow = !phase.includes('killed') && p99Ms > maxP99Ratio * p99MsBefore
-    if (wrong > 0) tally.fail(check, `${wrong} reads are wrong, the first: ${firstWrong}`)
+    if (wrong > 0) tally.fail(check, `${wrong} reads returned a wrong value, the first: ${firstWrong}`)
     else if (failed > 0) tally.fail(check, `${failed} requests failed, the first: ${firstFailure}`)
     else if (isSlow && checksLatency)
-      tally.fail(check, `${text}: more than ${maxP99Ratio}x of ${p99MsBefore} ms before`)
+      tally.fail(check, `${text}: p99 is more than ${maxP99Ratio} times the ${p99MsBefore} ms before the migration`)
     else tally.pass(check, text)
   }
 }

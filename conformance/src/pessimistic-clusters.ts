@@ -3,17 +3,17 @@ import { quickElections } from './cluster-load.ts'
 import { StrataCluster } from './strata-cluster.ts'
 import type { Tally } from './tally.ts'
 
-/** What a program prints when the process that leads the first region is to be killed. */
+/** The line that a test program prints to request that the leader of the first region be killed. */
 const killLine = 'note kill-leader'
 
 interface ClusterSuiteOptions {
-  /** Further lines of configuration. The first ones belong to `[raftstore]`. */
+  /** Additional TOML configuration. Its first lines belong to the `[raftstore]` table. */
   readonly config?: string
-  /** Called when the program has ended, while the cluster still runs. */
+  /** Called after the test program has exited, while the cluster is still running. */
   readonly after?: (cluster: StrataCluster, tally: Tally) => Promise<void>
 }
 
-/** One of our programs against three stores, one process each. */
+/** Creates a suite that runs one test program against three stores, one process each. */
 export function clusterSuite(
   name: string,
   argsOf: (long: boolean) => readonly string[],

@@ -5,7 +5,7 @@ import { commandPath } from './ready-program.ts'
 import type { Api } from './ycsb.ts'
 
 const maxCommandMs = 120_000
-/** No second may pass without an acknowledged write. */
+/** Maximum time between two acknowledged writes. */
 const maxGapMs = 1000
 
 /** Many small regions, so that each store has leaders to transfer. */
@@ -17,8 +17,9 @@ region-split-keys = 1000
 `
 
 /**
- * Three stores under a load are restarted one after another by the three commands of docs/guides/operations.md: `stratakv drain --wait`, the
- * restart, `stratakv drain --until-back`. Writers must hardly notice, and every acknowledged write must be there in the end.
+ * Restarts three stores in turn under load, following docs/guides/operations.md: `stratakv drain --wait`, the restart,
+ * then `stratakv drain --until-back`. Writes must not stall for longer than `maxGapMs`, and every acknowledged write
+ * must survive.
  */
 function plannedRestartSuite(api: Api): Suite {
   const name = `planned-restart-${api}`

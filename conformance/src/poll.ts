@@ -2,7 +2,11 @@ import { type Clock, sleep } from '@stratakv/core'
 
 const pollIntervalMs = 200
 
-/** Retries `check` until it does not throw. @throws an error that begins with `failure` and has the last reason, after `timeoutMs` */
+/**
+ * Retries `check` until it does not throw.
+ *
+ * @throws Error after `timeoutMs`, with a message that consists of `failure` and the last error
+ */
 export async function poll<T>(
   clock: Clock,
   timeoutMs: number,
@@ -20,7 +24,11 @@ export async function poll<T>(
   }
 }
 
-/** The result of `work`. @throws an error that begins with `failure` after `timeoutMs`; `work` is not cancelled */
+/**
+ * Resolves to the result of `work`.
+ *
+ * @throws Error after `timeoutMs`, with a message that starts with `failure`; `work` is not cancelled
+ */
 export function within<T>(clock: Clock, timeoutMs: number, failure: string, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const timer = clock.after(timeoutMs, () => reject(new Error(`${failure} within ${timeoutMs / 1000} s`)))

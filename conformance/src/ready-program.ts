@@ -3,25 +3,28 @@ import { fileURLToPath } from 'node:url'
 import { type Clock, systemClock } from '@stratakv/core'
 import { ChildProgram, ProgramFailedError, type ProgramOptions } from './child-program.ts'
 
-/** A process is up in well under a second; a slow machine and a long recovery fit in. */
+/** Startup timeout. Startup normally takes under a second; the margin is for slow machines and long recoveries. */
 export const maxStartMs = 60_000
-/** A graceful shutdown flushes. A process that takes longer is killed, which fails the caller's check. */
+/**
+ * Timeout of a graceful shutdown, which includes flushing. A process that exceeds it is killed, which fails the
+ * caller's check.
+ */
 export const maxStopMs = 30_000
 
-/** The built command, found as an installed package would be. */
+/** Returns the path of the built `stratakv` executable, resolved like an installed package. */
 export function commandPath(): string {
   return join(dirname(fileURLToPath(import.meta.resolve('stratakv/package.json'))), 'dist', 'main.js')
 }
 
 export interface ReadyOptions extends ProgramOptions {
-  /** Gets the program before it is ready. */
+  /** Called as soon as the process is spawned, before it is ready. */
   readonly onSpawn?: (program: ChildProgram) => void
 }
 
 /**
- * Starts `node` with these arguments. Resolves when it logs that it is ready. `log` gets its last lines.
+ * Runs `node` with `args`, and resolves when the process logs that it is ready. Its output is appended to `log`.
  *
- * @throws ProgramFailedError if it exits first
+ * @throws ProgramFailedError if the process exits first
  */
 export async function startReady(
   name: string,

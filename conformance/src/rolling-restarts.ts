@@ -2,15 +2,18 @@ import type { Suite } from './client-suites.ts'
 import { underClusterLoad } from './cluster-load.ts'
 import type { Api } from './ycsb.ts'
 
-/** Supervisors such as systemd and Kubernetes wait longer than this before they kill. */
+/** Maximum shutdown time. Supervisors such as systemd and Kubernetes wait longer than this before sending SIGKILL. */
 const maxEndMs = 10_000
-/** Less than an election takes, so leaders must have been transferred. */
+/**
+ * Maximum time between two acknowledged writes. It is shorter than an election, so it can be met only if leaders are
+ * transferred before shutdown.
+ */
 const maxGapMs = 1000
 
 /**
  * Three stores under load, one process each. In each round, every store is stopped with SIGTERM and restarted in
- * sequence. Each must shut down cleanly and quickly, writers must hardly notice, and every acknowledged write must
- * survive.
+ * sequence. Each must shut down cleanly and quickly, writes must not stall for longer than `maxGapMs`, and every
+ * acknowledged write must survive.
  */
 function rollingRestartSuite(api: Api): Suite {
   const name = `rolling-restart-${api}`

@@ -3,7 +3,10 @@ import { type Clock, sleep } from '@stratakv/core'
 
 const pollIntervalMs = 20
 
-/** Watches a journal of acknowledgements, and measures for how long it does not grow. */
+/**
+ * Measures unavailability: polls the writer's journal of acknowledged writes, and records the longest time without a
+ * new entry.
+ */
 export class ServiceGaps {
   readonly #journal: string
   readonly #clock: Clock
@@ -42,7 +45,7 @@ export class ServiceGaps {
   }
 }
 
-/** Resolves when the first acknowledgement is there. */
+/** Resolves when the journal contains the first acknowledged write. */
 export async function firstAcknowledgement(journal: string, clock: Clock): Promise<void> {
   while ((await sizeOf(journal)) === 0) await sleep(clock, pollIntervalMs)
 }

@@ -13,7 +13,7 @@ const maxWaitMs = 30_000
 
 interface ClusterResolvedTs {
   readonly is_real_time: boolean
-  /** Rounded, because it is greater than 2^53. */
+  /** Imprecise as a JavaScript number, because it exceeds 2^53. */
   readonly min_resolved_ts: number
 }
 
@@ -36,7 +36,7 @@ async function checkClusterResolvedTs({ pdAddress }: StrataCluster, tally: Tally
   tally.fail(name, `stuck at ${first} for ${maxWaitMs / 1000} s`)
 }
 
-/** client-go reads older data from any of three stores, without contacting the leader. */
+/** Stale reads: client-go reads at a past timestamp from any of three stores, without contacting the leader. */
 export const staleReadSuites: readonly Suite[] = [
   clusterSuite('stale-reads', () => ['stale-reads'], { config, after: checkClusterResolvedTs }),
 ]

@@ -11,15 +11,15 @@ const pollIntervalMs = 50
 export interface ClusterProcessOptions extends ProgramOptions {
   /** Arguments for Node itself. */
   readonly nodeArgs?: readonly string[]
-  /** Called when a process that was ready exits without a call of `end`. */
+  /** Called if the process exits after it became ready, other than through `stop`. */
   readonly onUnexpectedExit?: (error: ProgramFailedError) => void
 }
 
-/** One of a cluster's processes, on ports and a directory that it keeps over restarts. */
+/** One process of a cluster. It keeps its ports and data directory across restarts. */
 export class ClusterProcess {
   readonly name: string
   readonly #args: readonly string[]
-  /** Read at each start. */
+  /** Options for the next start. */
   options: ClusterProcessOptions = {}
   #program: ChildProgram | undefined
   #stopped: ChildProgram | undefined
@@ -49,7 +49,11 @@ export class ClusterProcess {
     })
   }
 
-  /** @returns the exit code or signal */
+  /**
+   * Sends the signal and waits for the process to exit.
+   *
+   * @returns the exit code or signal
+   */
   async end(signal: 'SIGTERM' | 'SIGKILL'): Promise<string> {
     this.#stopped = this.#program
     const end = await this.#program?.stop(signal, maxStopMs)
@@ -131,7 +135,7 @@ export class StrataCluster {
     return this.stores[at]!
   }
 
-  /** Where clients reach one of `stores`. */
+  /** Returns the client address of one of `stores`. */
   addressOf(store: ClusterProcess): string {
     return this.#storeAddresses[this.stores.indexOf(store)]!
   }
@@ -140,7 +144,11 @@ export class StrataCluster {
     return store.start(this.#clock)
   }
 
-  /** Shuts all processes down gracefully. @throws if one fails to */
+  /**
+   * Shuts all processes down gracefully.
+   *
+   * @throws if a process does not exit cleanly
+   */
   async stop(): Promise<void> {
     for (const one of [...this.stores, this.#pd]) {
       const end = await one.end('SIGTERM')
@@ -166,7 +174,10 @@ export class StrataCluster {
   }
 }
 
-/** Counts only voters that have caught up. Until then, losing one can mean losing the majority. */
+/**
+ * Counts the voters of a region, excluding pending peers. While a peer is pending, losing another voter can cost the
+ * quorum.
+ */
 export function voterCount({ peers, pending_peers = [] }: PdRegion): number {
   return peers.filter(({ role_name }) => role_name === 'Voter').length - pending_peers.length
 }

@@ -19,9 +19,12 @@ export interface StrataNodeOptions {
   readonly faultRules?: readonly string[]
 }
 
-/** A StrataKV node as users run it: the built command, a process of its own, a data directory and ports that it keeps over restarts. */
+/**
+ * A StrataKV node run as users run it: the built executable in its own process. It keeps its data directory and ports
+ * across restarts.
+ */
 export class StrataNode {
-  /** PD, which is the address that clients are given. */
+  /** The address of the embedded PD, which clients connect to. */
   readonly pdAddress: string
   readonly storeAddress: string
   readonly statusAddress: string
@@ -83,7 +86,7 @@ export class StrataNode {
     }
   }
 
-  /** Ends the process if it still runs, and deletes the data. */
+  /** Kills the process if it is still running, and deletes the data. */
   async remove(): Promise<void> {
     await this.process?.stop('SIGKILL', maxStopMs).catch(() => {})
     await rm(this.directory, { recursive: true, force: true })

@@ -34,7 +34,7 @@ export class TimestampChecker {
     return this.#seen.size
   }
 
-  /** The violations found. */
+  /** Descriptions of the violations found so far. */
   get faults(): readonly string[] {
     return this.#faults
   }

@@ -8,8 +8,8 @@ export type Api = 'raw' | 'txn'
 const threadCount = 32
 const maxRunMs = 30 * 60_000
 /**
- * client-go fails once it has been unable to refresh the safe point for about 90 s, and the first error appears even
- * later.
+ * Duration of the long transactional run. It must exceed the roughly 90 s after which client-go starts to fail if it
+ * cannot refresh the safe point; the first error appears even later.
  */
 const longRunSeconds = 165
 
@@ -23,7 +23,7 @@ const workloads = {
 
 type Workload = keyof typeof workloads
 
-/** What go-ycsb printed at its end. */
+/** The summary that go-ycsb prints on exit. */
 export interface YcsbOutcome {
   /** Operations per second across all kinds. */
   readonly opsPerSecond: number
@@ -72,7 +72,7 @@ async function runYcsb(
     dataintegrity: 'true',
     readallfields: 'true',
     requestdistribution: 'uniform',
-    // Silent by default: a failed operation would be a number in a table and nothing else.
+    // By default go-ycsb only counts failed operations and does not print their errors.
     silence: 'false',
     'tikv.pd': node.pdAddress,
     'tikv.type': api,
@@ -120,7 +120,10 @@ function runStep(workload: Workload, recordCount: number, operationCount: number
   }
 }
 
-/** Load, a scan by another program, the four workloads, and the scan again: go-ycsb counts a missing row as a success. */
+/**
+ * Loads the records, runs the four workloads, and verifies the records with a separate scan before and after, because
+ * go-ycsb counts a missing row as a successful read.
+ */
 function ycsbSuite(api: Api, space?: ApiSpace): Suite {
   const name = space === undefined ? `ycsb-${api}` : `ycsb-${api}-${space.version}`
   const spaceArgs = space === undefined ? [] : ['--api', space.version]

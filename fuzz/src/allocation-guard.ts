@@ -16,7 +16,9 @@ class AllocationError extends StrataError {
 const elementsFloor = 64 * 1024
 const elementsPerInputByte = 64
 
-/** Watches every allocation with a length: constructors of arrays and buffers, and `String.prototype.repeat` and its like. */
+/**
+ * Checks the size of allocations by array and buffer constructors, and by `repeat`, `padStart` and `padEnd` of strings.
+ */
 export interface AllocationGuard {
   /** Sets the limit for an input of this many bytes. */
   expect(inputBytes: number): void
@@ -24,7 +26,10 @@ export interface AllocationGuard {
 
 type Constructor = new (...args: never[]) => object
 
-/** Installs itself for the life of this thread: to be used where nothing but the fuzzer runs. */
+/**
+ * Patches the global constructors for the lifetime of this thread. Use it only on a thread that runs nothing but the
+ * fuzzer.
+ */
 export function installAllocationGuard(): AllocationGuard {
   let maxElementCount = Number.POSITIVE_INFINITY
   const check = (length: unknown) => {

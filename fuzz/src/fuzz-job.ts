@@ -6,7 +6,10 @@ export interface WorkerTask {
   readonly targetName: string
   readonly seed: number
   readonly runCount: number
-  /** Two 32-bit words (inputs so far, length of the current one), then the current input. */
+  /**
+   * Shared with the watchdog: two 32-bit words (the number of inputs so far, and the length of the current input),
+   * followed by the current input.
+   */
   readonly shared: SharedArrayBuffer
 }
 
@@ -14,11 +17,14 @@ export type WorkerResult =
   | { readonly kind: 'done'; readonly report: FuzzReport }
   | { readonly kind: 'finding'; readonly input: Uint8Array; readonly message: string; readonly stack: string }
 
-/** The longest input that can be shown after a hang. */
+/** Maximum size of the input that the watchdog can report after a hang. */
 const maxInputBytes = 64 * 1024
-/** A decoder that spends this long on a few kilobytes is hanging, even on a busy machine. */
+/**
+ * Time without progress after which a decoder counts as hung. Inputs are a few kilobytes, so this is ample even on a
+ * busy machine.
+ */
 const hangMs = 20_000
-/** The heap of a worker: decoders of small inputs need a hundredth of it. */
+/** Heap limit of a worker, about a hundred times what decoding small inputs needs. */
 const maxHeapMegabytes = 512
 
 /** Runs one target in a thread of its own, which is terminated when it hangs or runs out of memory. Never rejects. */

@@ -20,7 +20,7 @@ try {
     seed,
     runCount,
     onInput(input) {
-      // For the watchdog: how far we are, and with which input. A copy of two kilobytes at most.
+      // Publish the progress and the current input for the watchdog. The copy is cheap, at most two kilobytes.
       Atomics.add(header, 0, 1)
       header[1] = input.length
       current.set(input.length > current.length ? input.subarray(0, current.length) : input)

@@ -8,9 +8,10 @@ import { injectLimits, tinyLimits } from './limits.ts'
 const root = join(import.meta.dirname, '..', '..')
 
 /**
- * Bundles the seed worker from the sources of all packages, with variable limits and optionally a planted bug.
+ * Bundles the seed worker from the sources of all packages, making the limits of `tinyLimits` overridable and
+ * optionally planting a bug.
  *
- * @throws Error when a file or a pattern to change is not in the bundle
+ * @throws Error if a file or pattern to be changed is not in the bundle
  */
 export async function bundleWorker(outfile: string, bug: PlantedBug | undefined): Promise<void> {
   const files = [...Object.keys(tinyLimits), ...(bug === undefined ? [] : changesOf(bug).map(({ file }) => file))]
@@ -36,7 +37,7 @@ export async function bundleWorker(outfile: string, bug: PlantedBug | undefined)
     format: 'esm',
     target: 'node20.19',
     conditions: ['stratakv-source'],
-    // These have native code.
+    // These packages contain native code, which cannot be bundled.
     external: ['classic-level', '@datadog/pprof', 'fs-native-extensions'],
     banner: { js: "const require = (await import('node:module')).createRequire(import.meta.url);" },
     plugins: [rewrite],

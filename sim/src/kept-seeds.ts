@@ -10,7 +10,7 @@ export interface SeedRun {
   readonly options: SeedOptions
 }
 
-/** Seeds that failed once. CI runs them on every change. */
+/** Loads the seeds that have failed in the past. CI runs them on every change. */
 export function keptSeeds(): SeedRun[] {
   return readdirSync(directory)
     .filter((name) => name.endsWith('.json'))
@@ -18,7 +18,11 @@ export function keptSeeds(): SeedRun[] {
     .sort((left, right) => left.seed - right.seed)
 }
 
-/** Records a failure, to be committed with its fix. @returns the file */
+/**
+ * Saves a failing seed, to be committed together with its fix.
+ *
+ * @returns the path of the file
+ */
 export function keepSeed({ seed, options }: SeedRun, violation: string): string {
   const path = join(directory, `${seed}.json`)
   const kept = { seed, options, commit: revision(), violation: violation.split('\n')[0] }

@@ -4,7 +4,10 @@ import type { Config } from '@stratakv/server'
 const counts = [1, 2, 5]
 const bytes = [1, 200, 2000]
 
-/** Tiny values for the limits that have a configuration key. Some are below what a user may set. */
+/**
+ * Very small values for the limits that have a configuration key, so that short runs reach them. Some are below the
+ * minimum that a user may configure.
+ */
 export const tinyConfig = {
   'raftstore.raft-max-size-per-msg': [64, 1024],
   'raftstore.raft-max-inflight-msgs': [2, 8],
@@ -24,9 +27,9 @@ export const tinyLogEngine = {
 } satisfies { [Key in keyof RaftEngineOptions]?: readonly number[] }
 
 /**
- * Tiny values for internal limits, by source file below `packages/` and by name. A limit is a top-level constant, or a property of a
- * top-level object of defaults. {@link injectLimits} makes them variable in the simulator's bundle only. A limit without values is never
- * drawn: a feature sets it.
+ * Very small values for internal limits, by source file (relative to `packages/`) and by name. A limit is a top-level
+ * constant, or a property of a top-level defaults object. {@link injectLimits} makes them overridable in the
+ * simulator's bundle only. A limit with an empty list is never randomized; a feature sets it explicitly.
  */
 export const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonly number[]>>>> = {
   'api-v2/src/migration/migration-steps.ts': { minV1IdleSeconds: [] },
@@ -68,7 +71,7 @@ export const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonl
   'pd-scheduler/src/placement-driver.ts': { defaultRewriteAfterBytes: [200, 2000] },
   'pd-scheduler/src/region-saver.ts': { batchCount: counts, commitCount: counts, maxCommitBytes: bytes },
   'pd-scheduler/src/region-tree.ts': { maxLeafCount: [4] },
-  'pessimistic-lock/src/lock-table.ts': { maxHandOverWriteBytes: bytes, defaultMaxRegionBytes: [100, 300] },
+  'pessimistic-lock/src/lock-table.ts': { maxHandoverWriteBytes: bytes, defaultMaxRegionBytes: [100, 300] },
   'pessimistic-lock/src/waiter-manager.ts': { maxWaitCount: counts },
   'raft-engine/src/rewriter.ts': { maxCopyRegions: counts, maxTombstones: counts },
   'raft/src/election.ts': { scanPageBytes: bytes },
@@ -108,7 +111,7 @@ export const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonl
   'storage/src/txn-reads.ts': { pageEntryCount: counts },
 }
 
-/** Values by `file#name`. An omitted limit has its production value. */
+/** Limit overrides, keyed by `file#name`. An omitted limit has its production value. */
 export type LimitValues = Readonly<Record<string, number>>
 
 /** Modules with injected limits register here as they load. */
@@ -125,11 +128,15 @@ export function drawLimits(draw: (id: string, values: readonly number[]) => numb
   return drawn
 }
 
-/** Sets all internal limits of this thread. @throws Error when values are given outside the simulator's bundle */
+/**
+ * Sets all internal limits of the current thread.
+ *
+ * @throws Error if overrides are passed outside the simulator's bundle
+ */
 export function setLimits(values: LimitValues): void {
   if (registry.limitSetters === undefined && Object.keys(values).length > 0) {
     throw new Error(
-      'internal limits are variable only in the bundle; run the seed with a SeedRunner, or without tiny-limits',
+      'internal limits can be overridden only in the bundle; run the seed with a SeedRunner, or without tiny-limits',
     )
   }
   for (const set of registry.limitSetters ?? []) set(values)

@@ -8,13 +8,13 @@ import type { SimulatedCluster } from './world/simulated-cluster.ts'
 /** Injects the faults of a seed's features, and heals them. */
 export class Nemesis {
   readonly context: FeatureContext
-  /** Counts by name. */
+  /** Number of injected faults, by name. */
   readonly faults = new Map<string, number>()
   readonly events = new Map<string, number>()
   readonly #features: readonly FeatureParts[]
   readonly #only: string | undefined
 
-  /** @param only the name of the one fault to inject; default: any */
+  /** @param onlyFault if set, only the fault with this name is injected */
   constructor(cluster: SimulatedCluster, random: SeededRandom, features: readonly FeatureParts[], only?: string) {
     this.#features = features
     this.#only = only
@@ -35,7 +35,7 @@ export class Nemesis {
     }
   }
 
-  /** Injects a fault and lets time pass. One round in three leaves the fault in place for the next. */
+  /** Injects a fault and advances time. With probability 1/3, the fault is not healed before the next round. */
   async round(): Promise<void> {
     const { random } = this.context
     const families = this.#features

@@ -22,7 +22,7 @@ import { simulatedKeyspace } from './world/region-keys.ts'
 import { SimulatedCluster, type SimulatedClusterOptions } from './world/simulated-cluster.ts'
 
 export interface SeedOptions extends FeatureChoice {
-  /** Faults per seed. Default 3. */
+  /** Number of rounds per seed; each round injects one fault. Default: 3. */
   readonly roundCount?: number | undefined
   /** The only fault to inject, by its name in the report. Default: any. */
   readonly fault?: string | undefined
@@ -35,7 +35,7 @@ export interface SeedReport {
   readonly seed: number
   readonly features: readonly string[]
   readonly simulatedMs: number
-  /** Counts by name. */
+  /** Number of injected faults, by name. */
   readonly faults: ReadonlyMap<string, number>
   readonly events: ReadonlyMap<string, number>
   readonly calls: { readonly done: number; readonly failed: number; readonly unknown: number }
@@ -43,7 +43,7 @@ export interface SeedReport {
   readonly snapshotCount: number
   /** A digest of all messages between stores. It is the same for the same seed and code. */
   readonly digest: number
-  /** Empty if the seed is clean. */
+  /** Empty if the seed passed. */
   readonly violations: readonly string[]
 }
 
@@ -58,7 +58,7 @@ const maxConvergeMs = 240_000
 const maxThrottledMs = 60_000
 
 /**
- * Runs one cluster from one seed. Whatever the cluster does wrong is a violation in the report.
+ * Simulates one cluster from one seed. Any incorrect behavior of the cluster is reported as a violation, not thrown.
  *
  * @param onProgress called regularly while simulated time advances
  * @throws Error for invalid options
@@ -152,7 +152,7 @@ async function simulate(
       machine.running === undefined ? `${machine.host} is not up` : undefined,
     )
   }
-  // As the first client of API V2 does. Regions are split at the boundaries of its keyspace.
+  // Open the keyspace, as the first API V2 client would. PD then splits regions at the keyspace boundaries.
   if (cluster.apiVersion === 'V2') await clock.settle(cluster.pd.keyspace(simulatedKeyspace.name), maxStartMs)
   await until(cluster, maxStartMs, () => findReplicaMismatch(cluster))
   for (const feature of features) await feature.prepare?.(context)
@@ -177,7 +177,7 @@ async function simulate(
   for (const feature of features) await feature.finish?.(context)
   await until(cluster, maxStartMs, async () => {
     const down = cluster.machines.find(({ running }) => running === undefined)
-    return down && `${down.host} does not start`
+    return down && `${down.host} did not start`
   })
   await clock.advance(faultFreeMs)
   isOver = true
@@ -187,7 +187,7 @@ async function simulate(
     while (workload.catchUp && (await clock.settle(workload.catchUp(first.client), maxCallMs)));
     violations.push(...(await clock.settle(workload.check(first.client), maxCallMs)))
   }
-  // Replicas that have diverged would be waited for until the deadline.
+  // Skip the remaining checks after a violation: diverged replicas never converge, so waiting would only time out.
   if (violations.length > 0) return
   await until(cluster, maxConvergeMs, () => findReplicaMismatch(cluster))
   await until(cluster, maxThrottledMs, () => findFlowControlProblem(cluster))
@@ -207,7 +207,7 @@ async function until(
     if (problem === undefined) return
     cluster.logger.debug(`waiting: ${problem}`)
     if (cluster.clock.now() >= deadline) throw new Error(`timed out after ${maxMs} ms: ${problem}`)
-    // A machine whose disk has failed is started again, as its supervisor would.
+    // Restart machines whose process has failed (after a disk error, for example), as a supervisor would.
     for (const machine of [...cluster.machines, ...cluster.pdMachines]) {
       if (machine.failures.length > 0) void machine.start()
     }
@@ -215,13 +215,13 @@ async function until(
   }
 }
 
-/** What the continuous checks have found so far. */
+/** Returns the violations that the continuous checks have found so far. */
 function observedViolations(cluster: SimulatedCluster): string[] {
   const timestamp = cluster.timestamps.violation()
   return [...cluster.wire.violations, ...unexpectedFailures(cluster), ...(timestamp === undefined ? [] : [timestamp])]
 }
 
-/** A process may fail only because of an injected fault. */
+/** Describes the process failures that no injected fault explains. */
 function unexpectedFailures(cluster: SimulatedCluster): string[] {
   return [...cluster.machines, ...cluster.pdMachines].flatMap(({ host, failures }) =>
     failures
@@ -234,7 +234,7 @@ function isInjected(error: unknown): boolean {
   if (!(error instanceof Error)) return false
   if (error instanceof FileIoError || error instanceof NoSpaceError || error instanceof RpcStatusError) return true
   if (error instanceof StrataError && error.code === 'PD_CLIENT_UNAVAILABLE') return true
-  // A write failed and could not be rolled back. All of its errors must be injected.
+  // A write failed and so did its rollback. The failure counts as injected only if all of the errors were injected.
   if (error instanceof AggregateError) return error.errors.every(isInjected)
   return isInjected(error.cause)
 }
@@ -269,7 +269,7 @@ const fastPlacement = {
  */
 const fastStore = {
   'storage.engine': 'level',
-  // Cache sizes derive from this. Its default depends on the machine, which would make a seed irreproducible.
+  // Cache sizes are derived from this limit. Its default depends on the host, which would make seeds irreproducible.
   'memory-usage-limit': GiB(1),
   'storage.reserve-space': 0,
   'storage.scheduler-concurrency': 4096,

@@ -7,7 +7,7 @@ import type { PlantedBug } from './bugs/planted-bugs.ts'
 import { bundleWorker } from './bundle.ts'
 import type { SeedOptions, SeedReport } from './run-seed.ts'
 
-/** Inside the repository, so that the bundle finds the packages that it leaves out. */
+/** Directory for the bundle. It is inside the repository, so that the bundle can resolve its external packages. */
 const cache = join(import.meta.dirname, '..', '..', 'node_modules', '.cache')
 const pollIntervalMs = 200
 
@@ -16,7 +16,10 @@ export type SeedResult = SeedReport | Pick<SeedReport, 'violations'>
 
 export interface SeedRunnerOptions {
   readonly bug?: PlantedBug | undefined
-  /** CPU time without simulated progress that counts as a livelock, in seconds. Unlike wall time it does not grow with load. Default 10. */
+  /**
+   * Seconds of CPU time without simulated progress after which a run counts as livelocked. CPU time is used because
+   * wall time depends on the host's load. Default: 10.
+   */
   readonly livelockCpuSeconds?: number
 }
 
@@ -26,7 +29,10 @@ export function cpuSeconds(): number {
   return (user + system) / 1e6
 }
 
-/** Runs seeds on a worker thread. Only another thread can notice a loop of microtasks, which never returns to the event loop. */
+/**
+ * Runs seeds on a worker thread. An endless microtask loop never returns to the event loop, so only another thread can
+ * detect it.
+ */
 export class SeedRunner {
   readonly #progress = new Int32Array(new SharedArrayBuffer(4))
   readonly #options: SeedRunnerOptions
@@ -36,7 +42,11 @@ export class SeedRunner {
     this.#options = options
   }
 
-  /** Calls must not overlap. @throws Error for invalid options, and when the bundle cannot be built or loaded */
+  /**
+   * Runs one seed. Must not be called concurrently.
+   *
+   * @throws Error for invalid options, and if the bundle cannot be built or loaded
+   */
   async run(seed: number, options: SeedOptions): Promise<SeedResult> {
     this.#worker ??= await this.#start()
     const livelock = new AbortController()

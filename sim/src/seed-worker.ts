@@ -1,7 +1,7 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { runSeed, type SeedOptions } from './run-seed.ts'
 
-/** Changes whenever simulated time advances. The main thread watches it. */
+/** Shared counter that is incremented as simulated time advances. The main thread polls it to detect livelocks. */
 const progress = workerData as Int32Array
 
 parentPort!.on('message', async ({ seed, options }: { seed: number; options: SeedOptions }) => {

@@ -1,6 +1,9 @@
 import { crc32cTables, crc32Tables, crc32TablesBytes, foldBytes, foldStart } from './layout'
 
-/** Table `s` holds the register of each byte followed by `s` zero bytes, as in src/crc-tables.ts. */
+/**
+ * Builds the slicing tables. Table `s` holds the CRC register value for each byte followed by `s` zero bytes, as in
+ * src/crc-tables.ts.
+ */
 function buildTables(tables: usize, polynomial: u32): void {
   for (let byte: u32 = 0; byte < 256; byte++) {
     let register = byte
@@ -20,9 +23,9 @@ export function buildCrc32Tables(): void {
 }
 
 /**
- * Returns what the eight bytes of `word` add to the register when no bytes follow them. With `tables` 8 KiB
- * further, eight bytes follow. This function and the next are inlined, because the engine does not inline
- * calls in WebAssembly: for 64 bytes, the calls would take an eighth of the time.
+ * Table lookup for the eight bytes of `word`: returns their contribution to the CRC register if no bytes follow them.
+ * Pass `tables + 8 KiB` if eight more bytes follow. This function and the next are inlined explicitly, because the
+ * JavaScript engine does not inline WebAssembly calls. For a 64-byte input, the calls would take an eighth of the time.
  */
 // @ts-ignore: a decorator of AssemblyScript.
 @inline
@@ -41,7 +44,10 @@ function look(tables: usize, word: u64): u32 {
   )
 }
 
-/** Processes bytes with the tables: sixteen at a time, then eight, then one. Takes and returns the register, not the checksum. */
+/**
+ * Table-driven CRC (slicing-by-16, then by 8, then bytewise). Accepts and returns the raw register, not the final
+ * checksum.
+ */
 // @ts-ignore: a decorator of AssemblyScript.
 @inline
 function slice(tables: usize, pointer: usize, end: usize, register: u32): u32 {
@@ -60,14 +66,15 @@ function slice(tables: usize, pointer: usize, end: usize, register: u32): u32 {
 }
 
 /**
- * CRC-32 that needs the tables only for the last bytes.
+ * CRC-32 by folding; only the trailing bytes use the lookup tables.
  *
- * The polynomial has a multiple of five terms, x^300 + x^155 + x^117 + x^89 + 1; at so low a degree none has fewer. So a bit
- * can be cleared if the bits 145, 183, 211 and 300 places later are flipped instead. Shifts do this for a whole word at a time.
- * The flips of later words wait in `flips0` (for the next word) to `flips4`. At 256 bytes this is twice as fast as sixteen-byte
- * slicing, and it takes less of the cache. (The idea: Russell, "Chorba: A novel CRC32 implementation", 2024, arXiv:2412.16398.)
+ * The CRC polynomial has a sparse multiple with five terms, x^300 + x^155 + x^117 + x^89 + 1; no multiple of such a low
+ * degree has fewer. So an input bit can be eliminated by XORing it into the bits 145, 183, 211 and 300 positions later.
+ * Shifts do this for a whole word at a time. The pending XOR masks of the following words are kept in `flips0` (the
+ * next word) to `flips4`. At 256 bytes this is twice as fast as slicing-by-16, and it uses less cache. (See Russell,
+ * "Chorba: A novel CRC32 implementation", 2024, arXiv:2412.16398.)
  *
- * SIMD was tried and gained nothing: its shifts cost as much, and moving bits between lanes took the rest.
+ * SIMD gave no speedup: its shifts are no cheaper, and moving bits between lanes consumes the remaining gain.
  */
 export function crc32(pointer: usize, length: u32, seed: u32): u32 {
   const end = pointer + length
@@ -100,12 +107,12 @@ export function crc32(pointer: usize, length: u32, seed: u32): u32 {
   return ~slice(crc32Tables, pointer, end, register)
 }
 
-/** Shortest input that is folded: sixteen bytes for one step, and forty that are left to the tables. */
+/** Minimum input length for folding: 16 bytes for one step, plus the 40 trailing bytes that use the tables. */
 const minFoldBytes: u32 = 56
 
 /**
- * The largest distance below, 139 bytes, rounded up to whole steps. This many trailing bytes are left to the tables,
- * and the folded bytes are padded with this many zeros on both sides.
+ * The largest CRC-32C fold distance, 139 bytes, rounded up to a multiple of 16. This many trailing bytes are processed
+ * with the tables, and the fold buffer has this many zero bytes of padding on both sides.
  */
 const foldTailBytes: usize = 144
 const foldedStart: usize = foldStart + foldTailBytes
@@ -120,8 +127,8 @@ function slice32c(pointer: usize, end: usize, register: u32): u32 {
 }
 
 /**
- * Returns what the bytes folded so far flip in the sixteen bytes at `base + 139`. Counting from the farthest
- * byte keeps all offsets positive, so that they cost nothing.
+ * Returns the XOR mask that the previously folded bytes contribute to the 16 bytes at `base + 139`. `base` is the
+ * farthest contributing byte, so that all load offsets are positive and can be encoded as immediates.
  */
 // @ts-ignore: a decorator of AssemblyScript.
 @inline
@@ -133,17 +140,20 @@ function flips(base: usize): v128 {
 }
 
 /**
- * CRC-32C that folds sixteen bytes at a time with SIMD.
+ * CRC-32C that folds 16 bytes at a time with SIMD.
  *
- * Castagnoli's polynomial has a multiple whose exponents are all multiples of eight. Counted in bytes, it is x^139 + x^70 + x^57 +
- * x^40 + x^39 + x^27 + x^13 + 1. So a byte can be cleared if it is flipped into the bytes 69, 82, 99, 100, 112, 126 and 139 places
- * later. These are whole bytes: nothing is shifted, and seven unaligned loads are enough for sixteen bytes. The loop does it the
- * other way round. It keeps the bytes that it has cleared, and each step collects what earlier bytes flip in the present ones.
+ * The Castagnoli polynomial has a sparse multiple whose exponents are all multiples of eight. With exponents in bytes,
+ * it is x^139 + x^70 + x^57 + x^40 + x^39 + x^27 + x^13 + 1. So an input byte can be eliminated by XORing it into the
+ * bytes 69, 82, 99, 100, 112, 126 and 139 positions later. All distances are whole bytes, so no shifts are needed, and
+ * seven unaligned loads suffice for 16 bytes. The loop gathers rather than scatters: it stores the eliminated bytes,
+ * and each step XORs the contributions of earlier bytes into the current ones.
  *
- * This multiple was chosen for two reasons. It has eight terms, and no other of so low a degree has fewer: the number of terms is always
- * even, as in the polynomial itself. And its nearest distance is large. A load that spans two of the latest stores has to wait until
- * both are in the cache, so this counts as much as the degree, which decides how many bytes are left to the tables. A multiple with a
- * nearest distance of 47 is slower for all lengths. One of degree 159 with 85 is a tenth faster from 64 KiB on, but slower at 512 bytes.
+ * This multiple was chosen for two reasons. First, it has eight terms, and no multiple of such a low degree has fewer
+ * (the number of terms is always even, as in the polynomial itself). Second, its smallest fold distance is large. A
+ * load that spans two recent stores stalls until both reach the cache, so this distance matters as much as the degree,
+ * which determines how many trailing bytes need the tables. A multiple with a smallest distance of 47 is slower for all
+ * lengths. One with degree 159 and a smallest distance of 85 is 10% faster at 64 KiB and above, but slower at 512
+ * bytes.
  */
 export function crc32c(pointer: usize, length: u32, seed: u32): u32 {
   const end = pointer + length
@@ -158,8 +168,8 @@ export function crc32c(pointer: usize, length: u32, seed: u32): u32 {
     for (; base < baseEnd; base += 16) {
       v128.store(base, v128.xor(v128.load(base + shift, 139), flips(base)), 139)
     }
-    // The last bytes are not folded, so they flip nothing: their flips are read from zeros. The bytes themselves are
-    // stored after the zeros.
+    // The trailing bytes are not folded, so they must not contribute to each other: their contributions are read from
+    // the zero padding. The bytes themselves are stored after that padding.
     memory.fill(base + 139, 0, foldTailBytes)
     const tailEnd = base + foldTailBytes
     for (; base < tailEnd; base += 16) {

@@ -15,7 +15,7 @@ export function buildCrc64Tables(): void {
   }
 }
 
-/** CRC-64/XZ, eight bytes a step. */
+/** CRC-64/XZ, with slicing-by-8. */
 export function crc64(pointer: usize, length: u32, seed: u64): u64 {
   const end = pointer + length
   let register = ~seed

@@ -9,21 +9,21 @@
  * The first KiB stays empty, so that no structure has the address 0. Parts that are never used take no physical memory.
  */
 export const crc32Tables: usize = 1024
-/** Length of sixteen tables with 256 words of four bytes. */
+/** Size of 16 tables of 256 four-byte words. */
 export const crc32TablesBytes: usize = 16 * 256 * 4
 export const crc32cTables: usize = crc32Tables + crc32TablesBytes
 export const crc64Tables: usize = crc32cTables + crc32TablesBytes
-/** Length of eight tables with 256 words of eight bytes. */
+/** Size of 8 tables of 256 eight-byte words. */
 export const crc64TablesBytes: usize = 8 * 256 * 8
-/** Work area of CRC-32C: the bytes that it has folded so far, with zeros on both sides. */
+/** Fold buffer of CRC-32C: the bytes folded so far, with zero padding on both sides. */
 export const foldStart: usize = crc64Tables + crc64TablesBytes
 export const foldBytes: usize = 4 * 1024
-/** Area to which the host copies its bytes, one chunk at a time. */
+/** Staging area into which the host copies its input, one chunk at a time. */
 export const scratchStart: usize = foldStart + foldBytes
 export const scratchBytes: usize = 11 * 1024
 /** Hash table of the LZ4 match finder: for each hash of four bytes, the position where they were last seen. */
 export const lz4Table: usize = scratchStart + scratchBytes
-/** The table has 4096 words, so that it fits into a first-level cache together with the data. */
+/** Log2 of the hash table size. With 4096 words, the table fits in the L1 cache together with the data. */
 export const lz4TableBits: u32 = 12
 /** First byte of the arena, which belongs to the user of the instance. A multiple of 16 KiB. */
 export const arenaStart: usize = lz4Table + (4 << lz4TableBits)

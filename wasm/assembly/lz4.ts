@@ -2,20 +2,20 @@ import { lz4Table, lz4TableBits } from './layout'
 
 export { arenaStart } from './layout'
 
-/** Shortest match, in bytes. A shorter one would cost as much as it saves. */
+/** Minimum match length in bytes. A shorter match would cost as much as it saves. */
 const minMatchBytes: u32 = 4
 /** The last five bytes of a block are literals, and no match begins among the last twelve. Decoders may rely on both. */
 const lastLiterals: u32 = 5
 const lastMatchStart: u32 = 12
 /** Maximum distance of a match: it is stored in two bytes. */
 const maxDistance: u32 = 65535
-/** Maximum length in one half of the token. It means that more bytes of the length follow. */
+/** Maximum value of a 4-bit length field in the token. This value means that extra length bytes follow. */
 const lengthMask: u32 = 15
 
 /**
- * Position of the next call's first byte. Positions in the hash table keep increasing across calls. Between two calls
- * they jump by more than the maximum distance, so matches with data of earlier calls are out of range. This avoids
- * clearing the table, which would cost as much as compressing half a kilobyte.
+ * Virtual position of the next call's first input byte. Positions in the hash table keep increasing across calls, and
+ * advance by more than the maximum match distance between two calls, so entries from earlier calls are out of range.
+ * This avoids clearing the table, which would cost as much as compressing 512 bytes.
  */
 let clock: u32 = maxDistance + 1
 
@@ -50,11 +50,11 @@ export function lz4Compress(source: usize, length: u32, target: usize, accelerat
 }
 
 /**
- * Same as `lz4Compress`, but leaves it to the caller to append the last literals: see `lz4TailBytes`. If the data does
- * not compress, they are all of the data, and a host that has it already saves a copy.
+ * Like `lz4Compress`, but the caller must append the final literals; see `lz4TailBytes`. For incompressible data these
+ * are the whole input, so a host that already has the input avoids a copy.
  *
- * The search is greedy: it takes the first match that it finds. After a position without a match it advances by
- * `acceleration` bytes, and by more the longer it finds none.
+ * The search is greedy: it takes the first match that it finds. After a miss it advances by `acceleration` bytes, and
+ * the step grows with consecutive misses.
  */
 export function lz4CompressHead(source: usize, length: u32, target: usize, acceleration: u32): u32 {
   const start = target
@@ -137,18 +137,18 @@ export function lz4CompressHead(source: usize, length: u32, target: usize, accel
   return <u32>(target - start)
 }
 
-/** Fault codes. Keep in sync with src/lz4-kernels.ts. */
+/** Error codes. Keep in sync with src/lz4-kernels.ts. */
 const truncated: u32 = 1
 const distant: u32 = 2
 const overlong: u32 = 3
 const short: u32 = 4
 
-/** Offset of the fault in the last block that was rejected. */
+/** Offset of the error in the most recently rejected block. */
 export let lz4FaultOffset: u32 = 0
 
 /**
- * Decompresses a block to the `rawLength` bytes at `target`, which must not overlap the block. The block need not be
- * trusted: whatever it holds, nothing outside of the two ranges is read or written. Returns 0, or a fault; then the
+ * Decompresses a block to the `rawLength` bytes at `target`, which must not overlap the block. Safe for untrusted
+ * input: nothing outside the two ranges is read or written. Returns 0 on success, or an error code, in which case the
  * bytes at `target` are unspecified.
  */
 export function lz4Decompress(source: usize, length: u32, target: usize, rawLength: u32): u32 {
@@ -161,8 +161,8 @@ export function lz4Decompress(source: usize, length: u32, target: usize, rawLeng
     const token = <u32>load<u8>(at++)
     let count = <u64>(token >>> 4)
     let distance: u32
-    // Most sequences are short and far from both ends. Copies of a fixed length serve them: they copy too
-    // many bytes, but stay inside both ranges.
+    // Fast path for short sequences far from both ends, which is the common case. Fixed-length copies overshoot, but
+    // stay inside both ranges.
     if (count < lengthMask && at + 16 <= end && to + 32 <= targetEnd) {
       store<u64>(to, load<u64>(at))
       store<u64>(to, load<u64>(at, 8), 8)

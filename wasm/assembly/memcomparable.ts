@@ -1,9 +1,9 @@
-/** Fault codes. Keep in sync with src/kernels.ts. */
+/** Error codes. Keep in sync with src/kernels.ts. */
 const truncated: i32 = 0
 const marker: i32 = 1
 const padding: i32 = 2
 
-/** Packs the offset and the kind of a fault into a negative result. */
+/** Packs the offset and the kind of an error into a negative result. */
 function fault(offset: u32, kind: i32): i32 {
   return ~((offset << 2) | kind)
 }
@@ -42,8 +42,8 @@ export function encodeBytes(source: usize, length: u32, target: usize): u32 {
 }
 
 /**
- * Decodes the encoding at `source` to `target`, which may be `source` itself. Reads no byte beyond `available`.
- * Returns the key's length, or a fault, and then nothing has been written. `available` must be below 2^29.
+ * Decodes the encoding at `source` to `target`, which may be `source` itself. Reads at most `available` bytes, which
+ * must be below 2^29. Returns the key's length, or a negative error result, in which case nothing has been written.
  */
 export function decodeBytes(source: usize, available: u32, target: usize): i32 {
   let group: u32 = 0
@@ -69,7 +69,7 @@ export function decodeBytes(source: usize, available: u32, target: usize): i32 {
   return <i32>(target + used - start)
 }
 
-/** Orders two byte strings as unsigned bytes, the shorter first when one starts with the other: -1, 0 or 1. */
+/** Compares two byte strings lexicographically as unsigned bytes. Returns -1, 0 or 1. */
 export function compare(left: usize, leftLength: u32, right: usize, rightLength: u32): i32 {
   const shared = min(leftLength, rightLength)
   let at: u32 = 0

@@ -7,13 +7,16 @@ import { type NativeChecksum, nativeChecksumCheck } from './native-checksum.ts'
  * then uses carry-less multiplication. Measured with `bench wasm`: see README.
  */
 const minNativeCrc32Bytes = 512
-/** The same for CRC-32C. Its kernel is faster, so the break-even length is larger. */
+/**
+ * Minimum length at which a native library is faster for CRC-32C. The CRC-32C kernel is faster than the CRC-32 one, so
+ * the break-even length is larger.
+ */
 const minNativeCrc32cBytes = 32 * 1024
 
 /** The implementations that {@link createChecksum} chooses from. */
 export interface ChecksumDeps {
   readonly kernels: Kernels
-  /** For long inputs. Without it, the kernels serve all lengths. */
+  /** Used for long inputs. If omitted, the WASM kernels handle all lengths. */
   readonly native?: NativeChecksum | undefined
 }
 

@@ -9,16 +9,16 @@ import { webAssembly } from './web-assembly.ts'
 const pageBytes = 65536
 
 /**
- * At or above this input length, `compressInto` copies the last literals of a block directly from the input. If the
- * input does not compress, they are all of it, and would otherwise be copied twice.
+ * Minimum input length at which `compressInto` copies a block's final literals directly from the input. For
+ * incompressible input these are the whole input, which would otherwise be copied twice.
  */
 const minDirectTailBytes = 4096
 
 /** Options of {@link createCompressor}. */
 export interface CompressorOptions {
   /**
-   * Limit of the WebAssembly memory in bytes, at least 128 KiB. Default: 8 MiB. A call needs 80 KiB, its input and
-   * space for its output. If that is above the limit, the call runs in TypeScript, at a fraction of the speed.
+   * WebAssembly memory limit in bytes, at least 128 KiB. Default: 8 MiB. A call needs 80 KiB plus space for its input
+   * and output. A call that exceeds the limit falls back to the much slower TypeScript implementation.
    */
   readonly maxMemoryBytes?: number
 }
@@ -28,7 +28,7 @@ const compressorOptionsCheck = is.options<CompressorOptions>({ maxMemoryBytes: i
 /**
  * Creates an LZ4 compressor for JavaScript byte arrays. It copies them through its own WebAssembly memory, which grows
  * to fit the largest call. Its output is identical to that of `Kernels` and of the TypeScript reference implementation.
- * Results of up to 1 KiB share a 16 KiB buffer with others.
+ * Results of up to 1 KiB are views into a shared 16 KiB slab.
  */
 export function createCompressor(options: CompressorOptions = {}): Compressor {
   checkArgument('options', options, compressorOptionsCheck)

@@ -8,11 +8,14 @@ export const crc32cPolynomial = 0x82f63b78
 export const crc64Polynomial = 0xc96c5795d7870f42n
 
 /**
- * Number of bytes that are processed at a time, with a table for each. Sixteen tables of 256 words are 16
- * KiB: half of a small first-level cache.
+ * Number of bytes processed per step (slicing-by-16), with one table per byte. The 16 tables of 256 words take 16 KiB,
+ * half of a small L1 cache.
  */
 const crc32Slices = 16
-/** The same for CRC-64. A 64-bit word is two 32-bit halves here, so eight tables already take as much cache as sixteen of CRC-32. */
+/**
+ * Number of bytes processed per step for CRC-64. Its words are twice as large, so 8 tables take as much cache as the 16
+ * of CRC-32.
+ */
 const crc64Slices = 8
 
 /** Table `s` (entries `256 * s` on) holds the CRC register of each byte followed by `s` zero bytes. */

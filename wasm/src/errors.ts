@@ -6,7 +6,7 @@ export type MemcomparableFault = 'truncated' | 'marker' | 'padding'
 /** The bytes are not a memcomparable encoding. */
 export class MemcomparableError extends StrataError {
   readonly code = 'WASM_MEMCOMPARABLE_MALFORMED'
-  /** Offset of the wrong byte, or the input's length when it is truncated. */
+  /** Offset of the invalid byte, or the input's length if it is truncated. */
   readonly offset: number
   readonly reason: MemcomparableFault
 
@@ -22,7 +22,7 @@ export class KernelMemoryError extends StrataError {
   readonly code = 'WASM_MEMORY_LIMIT'
   /** Size that the memory would need. */
   readonly memoryBytes: number
-  /** The limit, `maxMemoryBytes`. */
+  /** The configured memory limit. */
   readonly maxMemoryBytes: number
 
   constructor(memoryBytes: number, maxMemoryBytes: number) {

@@ -19,7 +19,7 @@ const minMemoryBytes = 2 * pageBytes
  */
 const memoryBytesLimit = 2 ** 32 - pageBytes
 
-/** The faults that assembly/memcomparable.ts reports, indexed by fault code. */
+/** The error kinds that assembly/memcomparable.ts reports, indexed by error code. */
 const faults: readonly MemcomparableFault[] = ['truncated', 'marker', 'padding']
 
 /** Exports of the compiled module. Integers are returned as signed. Only the tests check that this type matches assembly/. */
@@ -39,25 +39,28 @@ interface KernelExports {
 
 /** Options of {@link createKernels} and {@link loadKernels}. */
 export interface KernelsOptions {
-  /** Limit of the linear memory in bytes, from 128 KiB to 4 GiB less 64 KiB. Default: 64 MiB. */
+  /** Limit of the linear memory in bytes, from 128 KiB to 4 GiB - 64 KiB. Default: 64 MiB. */
   readonly maxMemoryBytes?: number
 }
 
 /**
- * One instance of the compiled kernels. The first 80 KiB of its linear memory are its own: tables, and 11 KiB
- * through which JavaScript byte arrays are copied. The rest is an arena that belongs to the user. Calls are
- * synchronous and keep no state. The memory is freed when the instance is no longer referenced.
+ * An instance of the WASM kernels. The first 80 KiB of its linear memory are reserved for lookup tables and for an 11
+ * KiB staging area through which JavaScript byte arrays are copied. The rest is an arena that the caller manages. Calls
+ * are synchronous and stateless. The memory is freed when the instance is garbage-collected.
  *
- * Pointers are offsets into `memory`. A range outside of it fails an assertion.
+ * Pointers are offsets into `memory`. An out-of-bounds range fails an assertion.
  */
 export interface Kernels {
-  /** Linear memory, for sharing with other modules. Growing it detaches every view taken before. */
+  /** Linear memory, for sharing with other modules. Growing it detaches all existing views. */
   readonly memory: WasmMemory
   /** First byte of the arena. Do not write below it. */
   readonly arenaStart: number
   /** A view over all of `memory`, valid until the memory grows. */
   view(): Uint8Array<ArrayBuffer>
-  /** Makes the arena at least this long. If that takes more than `maxMemoryBytes`, throws `KernelMemoryError` and does not grow at all. */
+  /**
+   * Grows the arena to at least `arenaBytes`. If that would exceed `maxMemoryBytes`, throws `KernelMemoryError` and
+   * leaves the memory unchanged.
+   */
   reserveArena(arenaBytes: number): void
 
   /**
@@ -75,9 +78,10 @@ export interface Kernels {
   /** Encodes the key at `source` to `target`, and returns the encoding's length in bytes. The two must not overlap. */
   encodeBytesAt(source: number, length: number, target: number): number
   /**
-   * Decodes the encoding at `source` to `target`, which may be the same, and returns the key's length in bytes.
-   * The length of the encoding is `encodedLength` of that. Reads at most `available` bytes, which must be below
-   * 2^29. Throws `MemcomparableError` before it writes anything; the error's offset counts from `source`.
+   * Decodes the encoding at `source` to `target`, which may be the same address, and returns the key's length in bytes.
+   * Pass that length to `encodedLength` to get the number of bytes consumed. Reads at most `available` bytes, which
+   * must be below 2^29. On malformed input, throws `MemcomparableError` before writing anything; the error's offset is
+   * relative to `source`.
    */
   decodeBytesAt(source: number, available: number, target: number): number
   /** Orders two byte strings as core's `compareBytes` does. */
@@ -86,13 +90,13 @@ export interface Kernels {
   /**
    * Compresses the bytes at `source` to an LZ4 block at `target`, and returns its length. The target needs space for
    * `lz4CompressBound(length)` bytes, which may all be overwritten, and must not overlap the source. `acceleration` is
-   * as in core's `Compressor`. The first call with LZ4 compiles it, in well under a millisecond.
+   * as in core's `Compressor`. The first LZ4 call compiles the LZ4 module, which takes well under a millisecond.
    */
   lz4CompressAt(source: number, length: number, target: number, acceleration?: number): number
   /**
-   * Decompresses the block of `length` bytes at `source` to `rawLength` bytes at `target`; the two must not overlap.
-   * Throws core's `CompressedBlockError`; then the bytes at `target` are unspecified. Whatever the block holds, nothing
-   * outside of the two ranges is read or written.
+   * Decompresses the block of `length` bytes at `source` to `rawLength` bytes at `target`; the two must not overlap. On
+   * a malformed block, throws core's `CompressedBlockError` and leaves the bytes at `target` unspecified. Safe for
+   * untrusted input: nothing outside the two ranges is read or written.
    */
   lz4DecompressAt(source: number, length: number, target: number, rawLength: number): void
 }
@@ -134,7 +138,7 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
   const scratchBytes = exports.scratchBytes.value
 
   let current = new Uint8Array(memory.buffer)
-  /** Returns the view of the memory, or a new one if the memory has grown meanwhile: that detaches the old one. */
+  /** Returns the cached view of the memory, recreating it if memory growth has detached it. */
   const view = (): Uint8Array<ArrayBuffer> => {
     if (current.length === 0) current = new Uint8Array(memory.buffer)
     return current
@@ -172,8 +176,8 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
       if (!(memoryBytes <= maxMemoryBytes)) throw new KernelMemoryError(memoryBytes, maxMemoryBytes)
       memory.grow((memoryBytes - view().length) / pageBytes)
     },
-    // `crc32` and `crc32c` each have their own code for short inputs: in a common function, the engine would
-    // not inline the call of the kernel.
+    // `crc32` and `crc32c` duplicate the code for short inputs on purpose: in a shared function, V8 would not inline
+    // the kernel call.
     crc32(data, seed = 0) {
       checkBytes('data', data)
       checkArgument('seed', seed, is.anyNumber)

@@ -1,13 +1,13 @@
 import { assert, CompressedBlockError, checkArgument, is, maxCompressorRawBytes } from '@stratakv/core'
 
-/** The shortest match, in bytes. A token's match length counts from here. */
+/** Minimum match length in bytes. A token stores the match length minus this value. */
 export const minLz4MatchBytes = 4
 /** The last five bytes of a block are literals, and no match begins among the last twelve. Decoders may rely on both. */
 export const lz4LastLiterals = 5
 export const lz4LastMatchStart = 12
-/** How far back a match may begin, in bytes. */
+/** Maximum match distance in bytes. */
 export const maxLz4Distance = 65535
-/** Maximum length in one half of the token. It means that more bytes of the length follow. */
+/** Maximum value of a 4-bit length field in the token. This value means that extra length bytes follow. */
 export const lz4LengthMask = 15
 /** Maximum acceleration. Higher values would have no effect. */
 const maxAcceleration = 65537
@@ -31,7 +31,10 @@ export function assertAcceleration(acceleration: number): void {
   )
 }
 
-/** Throws when no block of `blockLength` bytes can hold `rawLength` bytes. Call this before allocating memory for them. */
+/**
+ * Throws if a block of `blockLength` bytes cannot possibly decompress to `rawLength` bytes. Call this before allocating
+ * the output.
+ */
 export function checkPlausibleLength(blockLength: number, rawLength: number): void {
   assert(Number.isInteger(rawLength) && rawLength >= 0, 'rawLength must be a non-negative integer')
   // One byte of a block expands to at most 255 bytes, when it extends a match length.

@@ -2,7 +2,7 @@ import { CompressedBlockError, type CompressedBlockFault } from '@stratakv/core'
 import type { WasmGlobal, WasmMemory, WasmModule } from './web-assembly.ts'
 import { webAssembly } from './web-assembly.ts'
 
-/** The faults that assembly/lz4.ts reports, indexed by fault code minus 1. */
+/** The error kinds that assembly/lz4.ts reports, indexed by error code minus 1. */
 const faults: readonly CompressedBlockFault[] = ['truncated', 'distance', 'overlong', 'short']
 
 /** Exports of the compiled module. Integers are returned as signed. Only the tests check that this type matches assembly/. */
@@ -16,7 +16,10 @@ export interface Lz4Kernels {
   lz4Decompress(source: number, length: number, target: number, rawLength: number): number
 }
 
-/** Creates an instance that works on `memory`, which must have at least two pages. Below the arena, the module uses only its own part. */
+/**
+ * Creates an instance that works on `memory`, which must have at least two pages. Below the arena, the module uses only
+ * its hash table.
+ */
 export function instantiateLz4(module: WasmModule, memory: WasmMemory): Lz4Kernels {
   return new (webAssembly().Instance)(module, { env: { memory } }).exports as Lz4Kernels
 }

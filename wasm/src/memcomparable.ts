@@ -5,7 +5,10 @@ import { MemcomparableError, type MemcomparableFault } from './errors.ts'
 const groupBytes = 8
 /** A group and the marker byte after it. */
 const encodedGroupBytes = 9
-/** Marker of a full group that another group follows. A final group's marker is this minus its padding bytes. */
+/**
+ * Marker byte of a full group, which is never the last one. The marker of the last group is this value minus the number
+ * of padding bytes.
+ */
 const fullMarker = 0xff
 
 /**
@@ -21,8 +24,8 @@ export function encodedLength(keyLength: number): number {
  * Encodes `key` into a new array that the caller owns. Encodings sort bytewise as their keys do, and none is a prefix
  * of another.
  *
- * Most of the cost is the new array. V8 keeps arrays over 64 bytes (keys over 55) outside its heap, at ten times the
- * cost. Where that matters, use {@link encodeBytesInto} with a buffer that you reuse.
+ * Allocation dominates the cost. V8 allocates arrays over 64 bytes (keys over 55 bytes) off-heap, which is ten times
+ * slower. Where that matters, use {@link encodeBytesInto} with a buffer that you reuse.
  */
 export function encodeBytes(key: Uint8Array): Uint8Array {
   checkBytes('key', key)
@@ -46,7 +49,7 @@ export function encodeBytesInto(key: Uint8Array, target: Uint8Array, offset: num
   return next
 }
 
-/** Writes the encoding without its padding: these bytes must be zero already. */
+/** Writes the encoding except for its padding bytes, which must already be zero. */
 function write(key: Uint8Array, target: Uint8Array, offset: number): number {
   const length = key.length
   const fullBytes = length - (length % groupBytes)

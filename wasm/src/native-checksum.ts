@@ -12,8 +12,9 @@ interface HostProcess {
 }
 
 /**
- * Finds the optional peer dependency `@node-rs/crc32`. Returns `undefined` if it is not installed, or if this is not Node:
- * then the kernels do all the work. zlib's crc32 is not used, because it is not 10% faster than the kernels at any input size.
+ * Finds the optional peer dependency `@node-rs/crc32`. Returns `undefined` if it is not installed, or if this is not
+ * Node: the WASM kernels then handle all inputs. zlib's crc32 is not used, because it is never even 10% faster than the
+ * kernels.
  */
 export function findNativeChecksum(): NativeChecksum | undefined {
   // This goes through globals, because an import of node:module would break every browser bundle.

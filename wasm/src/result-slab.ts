@@ -1,15 +1,12 @@
 /** Size of a slab. Retaining one result retains its whole slab. */
 const slabBytes = 16 * 1024
-/**
- * Results up to this length share a slab. Each longer one gets an array of its own, for which V8 allocates off-heap
- * memory anyway.
- */
+/** Maximum length of a result that is allocated from a slab. A longer result gets its own array. */
 const maxSharedBytes = 1024
 
 /**
- * Returns a function that copies results out of WebAssembly memory. Short ones share a buffer: V8 keeps arrays over 64
- * bytes outside its heap, and allocating one costs more than compressing or decompressing half a kilobyte. No two
- * results share a byte.
+ * Returns a function that copies results out of WebAssembly memory. Short results are carved out of a shared slab,
+ * because V8 allocates arrays over 64 bytes off-heap, which costs more than compressing or decompressing 512 bytes.
+ * Results never overlap.
  */
 export function createResultSlab(): (memory: Uint8Array, start: number, end: number) => Uint8Array {
   let slab = new Uint8Array(0)

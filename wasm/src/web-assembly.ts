@@ -1,6 +1,6 @@
 /**
- * The part of the WebAssembly JavaScript API used here. Node's types leave it out, and the DOM's types would let
- * a package that runs without a DOM use one by mistake.
+ * The subset of the WebAssembly JavaScript API used here. Node's type declarations omit it, and including the DOM
+ * declarations would allow accidental use of DOM APIs.
  */
 export interface WebAssemblyApi {
   readonly Module: new (bytes: Uint8Array<ArrayBuffer>) => WasmModule
@@ -35,7 +35,9 @@ export interface WasmGlobal {
   readonly value: number
 }
 
-/** Looked up when called, so that importing this package does nothing. */
+/**
+ * Returns the global `WebAssembly` object. It is looked up lazily, so that importing this package has no side effects.
+ */
 export function webAssembly(): WebAssemblyApi {
   return (globalThis as unknown as { readonly WebAssembly: WebAssemblyApi }).WebAssembly
 }

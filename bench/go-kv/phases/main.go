@@ -21,9 +21,9 @@ import (
 )
 
 // Maximum number of regions that one request splits off.
-const splitsMax = 100
+const maxSplitsPerRequest = 100
 
-// A write that has waited this long in the client is an error of the run, not a latency.
+// writeTimeout is the time after which a write counts as failed.
 const writeTimeout = 30 * time.Second
 
 // phase is one part of the output. Latencies count from a write's scheduled start.
@@ -51,7 +51,7 @@ func main() {
 	flag.IntVar(&o.regions, "regions", 0, "split the keys into this many regions, and exit")
 	flag.Float64Var(&o.rate, "rate", 0, "writes per second (open loop)")
 	flag.IntVar(&o.records, "records", 10000, "distinct keys that are written")
-	flag.IntVar(&o.valueSize, "value-size", 1024, "bytes of a value")
+	flag.IntVar(&o.valueSize, "value-size", 1024, "value size in bytes")
 	flag.Int64Var(&o.seed, "seed", 1, "seed of keys and values")
 	flag.Parse()
 	if err := run(context.Background(), o); err != nil {
@@ -77,7 +77,7 @@ func run(ctx context.Context, o options) error {
 	return json.NewEncoder(os.Stdout).Encode(write(ctx, client, o))
 }
 
-// keyOf has the form of the keys of go-kv.
+// keyOf returns a key in the same format as go-kv.
 func keyOf(index int) []byte {
 	return fmt.Appendf(nil, "bench%011d", index)
 }
@@ -87,13 +87,13 @@ func split(ctx context.Context, client *rawkv.Client, o options) error {
 	for region := 1; region < o.regions; region++ {
 		keys = append(keys, keyOf(region*o.records/o.regions))
 	}
-	for part := range slices.Chunk(keys, splitsMax) {
+	for part := range slices.Chunk(keys, maxSplitsPerRequest) {
 		for {
-			answer, err := client.GetPDClient().SplitRegions(ctx, part)
+			resp, err := client.GetPDClient().SplitRegions(ctx, part)
 			if err != nil {
 				return err
 			}
-			if answer.GetFinishedPercentage() == 100 {
+			if resp.GetFinishedPercentage() == 100 {
 				break
 			}
 			time.Sleep(100 * time.Millisecond)
@@ -125,14 +125,14 @@ func write(ctx context.Context, client *rawkv.Client, o options) []phase {
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGUSR1, syscall.SIGTERM)
 	start := time.Now()
-	began := []time.Time{start}
+	phaseStarts := []time.Time{start}
 	var current atomic.Int64
-	var isOver atomic.Bool
+	var stopped atomic.Bool
 	go func() {
 		for received := range signals {
-			began = append(began, time.Now())
+			phaseStarts = append(phaseStarts, time.Now())
 			if received == syscall.SIGTERM {
-				isOver.Store(true)
+				stopped.Store(true)
 				return
 			}
 			current.Add(1)
@@ -143,7 +143,7 @@ func write(ctx context.Context, client *rawkv.Client, o options) []phase {
 	random.Read(value)
 	var written recorder
 	var writes sync.WaitGroup
-	for count := 0; !isOver.Load(); count++ {
+	for count := 0; !stopped.Load(); count++ {
 		due := start.Add(time.Duration(float64(count) / o.rate * float64(time.Second)))
 		time.Sleep(time.Until(due))
 		at, key := int(current.Load()), keyOf(random.Intn(o.records))
@@ -162,7 +162,7 @@ func write(ctx context.Context, client *rawkv.Client, o options) []phase {
 		}
 		slices.Sort(latencies)
 		phases[at] = phase{
-			Seconds: began[at+1].Sub(began[at]).Seconds(),
+			Seconds: phaseStarts[at+1].Sub(phaseStarts[at]).Seconds(),
 			Written: len(latencies) - written.failed[at],
 			Failed:  written.failed[at],
 			P50Ms:   milliseconds(latencies[len(latencies)/2]),

@@ -17,19 +17,19 @@ import (
 	"github.com/tikv/client-go/v2/tikvrpc"
 )
 
-// Keys that are read are below this one, keys that are written are not.
-const regionBorder = "w"
+// regionBoundary separates the keys that are read (below it) from the keys that are written.
+const regionBoundary = "w"
 
 const readKeys = 100
 
-// How long to wait before a request is sent again to a region that has changed.
-const retryPause = 20 * time.Millisecond
+// retryBackoff is the delay before retrying a request after a region error.
+const retryBackoff = 20 * time.Millisecond
 
 func readKey(index int) []byte  { return fmt.Appendf(nil, "r%09d", index) }
 func writeKey(index int) []byte { return fmt.Appendf(nil, "w%09d", index) }
 
-// errRefused means that the store is busy and rejects writes for now.
-var errRefused = errors.New("the server is busy")
+// errServerBusy means that the store is busy and rejects writes for now.
+var errServerBusy = errors.New("the server is busy")
 
 // cluster sends individual requests. client-go would back off and retry when a store is busy, which would hide the
 // rejections.
@@ -45,8 +45,8 @@ type cluster struct {
 type route struct {
 	address string
 	context kvrpcpb.Context
-	// changed reports a region error to the region cache.
-	changed func(*errorpb.Error)
+	// onRegionError updates the region cache after a region error.
+	onRegionError func(*errorpb.Error)
 }
 
 func connect(ctx context.Context, address string, timeout time.Duration) (*cluster, error) {
@@ -74,7 +74,7 @@ func connect(ctx context.Context, address string, timeout time.Duration) (*clust
 		return &route{
 			address: found.Addr,
 			context: kvrpcpb.Context{RegionId: found.Meta.Id, RegionEpoch: found.Meta.RegionEpoch, Peer: found.Peer},
-			changed: func(regionError *errorpb.Error) {
+			onRegionError: func(regionError *errorpb.Error) {
 				if leader := regionError.GetNotLeader().GetLeader(); leader != nil {
 					regions.UpdateLeader(id, leader, found.AccessIdx)
 				} else {
@@ -92,22 +92,22 @@ func (c *cluster) close() {
 }
 
 func (c *cluster) put(ctx context.Context, key, value []byte) error {
-	answer, err := c.send(ctx, key, tikvrpc.CmdRawPut, &kvrpcpb.RawPutRequest{Key: key, Value: value})
+	resp, err := c.send(ctx, key, tikvrpc.CmdRawPut, &kvrpcpb.RawPutRequest{Key: key, Value: value})
 	if err != nil {
 		return err
 	}
-	if message := answer.(*kvrpcpb.RawPutResponse).Error; message != "" {
+	if message := resp.(*kvrpcpb.RawPutResponse).Error; message != "" {
 		return errors.New(message)
 	}
 	return nil
 }
 
 func (c *cluster) get(ctx context.Context, key []byte) error {
-	answer, err := c.send(ctx, key, tikvrpc.CmdRawGet, &kvrpcpb.RawGetRequest{Key: key})
+	resp, err := c.send(ctx, key, tikvrpc.CmdRawGet, &kvrpcpb.RawGetRequest{Key: key})
 	if err != nil {
 		return err
 	}
-	if found := answer.(*kvrpcpb.RawGetResponse); found.Error != "" || found.NotFound {
+	if found := resp.(*kvrpcpb.RawGetResponse); found.Error != "" || found.NotFound {
 		return fmt.Errorf("%s is not found: %s", key, found.Error)
 	}
 	return nil
@@ -119,15 +119,15 @@ func (c *cluster) send(ctx context.Context, key []byte, command tikvrpc.CmdType,
 	ctx, cancel := context.WithDeadline(ctx, end)
 	defer cancel()
 	for {
-		answer, err := c.sendOnce(ctx, key, command, body)
-		if err == nil || errors.Is(err, errRefused) {
-			return answer, err
+		resp, err := c.sendOnce(ctx, key, command, body)
+		if err == nil || errors.Is(err, errServerBusy) {
+			return resp, err
 		}
 		c.failure.Store(fmt.Errorf("%w", err))
-		if time.Until(end) < retryPause {
+		if time.Until(end) < retryBackoff {
 			return nil, err
 		}
-		time.Sleep(retryPause)
+		time.Sleep(retryBackoff)
 	}
 }
 
@@ -141,39 +141,39 @@ func (c *cluster) sendOnce(ctx context.Context, key []byte, command tikvrpc.CmdT
 	}
 	request := tikvrpc.NewRequest(command, body, to.context)
 	request.StoreTp = tikvrpc.TiKV
-	answer, err := c.rpc.SendRequest(ctx, to.address, request, c.timeout)
+	resp, err := c.rpc.SendRequest(ctx, to.address, request, c.timeout)
 	if err != nil {
-		to.changed(nil)
+		to.onRegionError(nil)
 		return nil, err
 	}
-	regionError, err := answer.GetRegionError()
+	regionError, err := resp.GetRegionError()
 	if err != nil {
 		return nil, err
 	}
 	if regionError.GetServerIsBusy() != nil {
-		return nil, errRefused
+		return nil, errServerBusy
 	}
 	if regionError != nil {
-		to.changed(regionError)
+		to.onRegionError(regionError)
 		return nil, errors.New(regionError.String())
 	}
-	return answer.Resp, nil
+	return resp.Resp, nil
 }
 
-// prepareReads gives the keys that are read a region of their own, and writes them.
+// prepareReads splits the read keys into their own region, and writes them.
 func (c *cluster) prepareReads(ctx context.Context) error {
 	for {
 		reads, err := c.raw.GetPDClient().GetRegion(ctx, readKey(0))
 		if err != nil {
 			return err
 		}
-		if string(reads.Meta.EndKey) == regionBorder {
+		if string(reads.Meta.EndKey) == regionBoundary {
 			break
 		}
-		if _, err := c.raw.GetPDClient().SplitRegions(ctx, [][]byte{[]byte(regionBorder)}); err != nil {
+		if _, err := c.raw.GetPDClient().SplitRegions(ctx, [][]byte{[]byte(regionBoundary)}); err != nil {
 			return err
 		}
-		time.Sleep(retryPause)
+		time.Sleep(retryBackoff)
 	}
 	for index := range readKeys {
 		if err := c.raw.Put(ctx, readKey(index), []byte("value")); err != nil {

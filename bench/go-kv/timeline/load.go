@@ -12,7 +12,7 @@ type outcome int
 
 const (
 	succeeded outcome = iota
-	refused
+	rejected
 	failed
 )
 
@@ -33,8 +33,8 @@ type recorder struct {
 func (r *recorder) run(due time.Time, send func() error) outcome {
 	err := send()
 	done := request{due: due, ended: time.Now(), outcome: succeeded}
-	if errors.Is(err, errRefused) {
-		done.outcome = refused
+	if errors.Is(err, errServerBusy) {
+		done.outcome = rejected
 	} else if err != nil {
 		done.outcome = failed
 	}
@@ -51,17 +51,17 @@ func load(ctx context.Context, o options, c *cluster) (writes, reads []request, 
 	var loads sync.WaitGroup
 	start := time.Now()
 	end := start.Add(o.warmup + o.duration)
-	// Values are pieces of random bytes, so that no two are the same and none can be compressed.
+	// Values are random slices of a random buffer, so they are distinct and incompressible.
 	random := rand.New(rand.NewSource(o.seed))
-	noise := make([]byte, 1<<20+o.valueSize)
-	random.Read(noise)
+	randomBytes := make([]byte, 1<<20+o.valueSize)
+	random.Read(randomBytes)
 	put := func(random *rand.Rand) func() error {
 		key, from := writeKey(random.Intn(o.records)), random.Intn(1<<20)
-		return func() error { return c.put(ctx, key, noise[from:from+o.valueSize]) }
+		return func() error { return c.put(ctx, key, randomBytes[from:from+o.valueSize]) }
 	}
 	if o.rate > 0 {
 		loads.Go(func() {
-			steadily(start, end, o.rate, func(due time.Time) {
+			atFixedRate(start, end, o.rate, func(due time.Time) {
 				send := put(random)
 				loads.Go(func() { written.run(due, send) })
 			})
@@ -72,7 +72,7 @@ func load(ctx context.Context, o options, c *cluster) (writes, reads []request, 
 			loads.Go(func() {
 				for time.Now().Before(end) {
 					if written.run(time.Now(), put(random)) != succeeded {
-						time.Sleep(retryPause)
+						time.Sleep(retryBackoff)
 					}
 				}
 			})
@@ -80,7 +80,7 @@ func load(ctx context.Context, o options, c *cluster) (writes, reads []request, 
 	}
 	loads.Go(func() {
 		next := 0
-		steadily(start, end, o.readRate, func(due time.Time) {
+		atFixedRate(start, end, o.readRate, func(due time.Time) {
 			key := readKey(next % readKeys)
 			next++
 			loads.Go(func() { read.run(due, func() error { return c.get(ctx, key) }) })
@@ -90,8 +90,9 @@ func load(ctx context.Context, o options, c *cluster) (writes, reads []request, 
 	return written.requests, read.requests, start.Add(o.warmup)
 }
 
-// steadily calls begin at a steady rate. At most as many requests are in flight as begin within the time limit of one.
-func steadily(start, end time.Time, rate float64, begin func(due time.Time)) {
+// atFixedRate calls begin at a fixed rate (open loop). Only the request timeout bounds the number of requests in
+// flight.
+func atFixedRate(start, end time.Time, rate float64, begin func(due time.Time)) {
 	for count := 0; ; count++ {
 		due := start.Add(time.Duration(float64(count) / rate * float64(time.Second)))
 		if !due.Before(end) {

@@ -36,7 +36,7 @@ func main() {
 	flag.DurationVar(&o.duration, "duration", 5*time.Second, "how long to measure")
 	flag.DurationVar(&o.timeout, "timeout", time.Minute, "request timeout")
 	flag.IntVar(&o.records, "records", 10000, "distinct keys that are written")
-	flag.IntVar(&o.valueSize, "value-size", 4096, "bytes of a value")
+	flag.IntVar(&o.valueSize, "value-size", 4096, "value size in bytes")
 	flag.Int64Var(&o.seed, "seed", 1, "seed of keys and values")
 	flag.Parse()
 	if err := run(context.Background(), o); err != nil {

@@ -7,13 +7,13 @@ import (
 
 // summary is the output.
 type summary struct {
-	// BeganAt is when the first second begins, in milliseconds since 1970.
-	BeganAt int64    `json:"beganAt"`
-	Seconds []second `json:"seconds"`
-	// Written, Refused (rejected as busy) and Failed count the writes that completed during the measurement.
-	Written int `json:"written"`
-	Refused int `json:"refused"`
-	Failed  int `json:"failed"`
+	// StartedAt is the start of the first second, as Unix time in milliseconds.
+	StartedAt int64    `json:"startedAt"`
+	Seconds   []second `json:"seconds"`
+	// Written, Rejected (ServerIsBusy) and Failed count the writes that completed during the measurement.
+	Written  int `json:"written"`
+	Rejected int `json:"rejected"`
+	Failed   int `json:"failed"`
 	// Latencies cover the writes scheduled during the measurement, from their scheduled start. Rejected writes are
 	// excluded. A failed write counts with the time until it failed.
 	P99Ms  float64 `json:"p99Ms"`
@@ -25,19 +25,19 @@ type summary struct {
 }
 
 type second struct {
-	// Written and Refused count writes that ended in this second.
-	Written int `json:"written"`
-	Refused int `json:"refused"`
-	// P99Ms is that of the writes that were due in this second; 0 if all were rejected.
+	// Written and Rejected count the writes that completed in this second.
+	Written  int `json:"written"`
+	Rejected int `json:"rejected"`
+	// P99Ms is the latency of the writes that were scheduled in this second, or 0 if all were rejected.
 	P99Ms float64 `json:"p99Ms"`
 }
 
 func summarize(writes, reads []request, begin time.Time, duration time.Duration) summary {
-	result := summary{BeganAt: begin.UnixMilli(), Seconds: make([]second, int(duration.Seconds()))}
+	result := summary{StartedAt: begin.UnixMilli(), Seconds: make([]second, int(duration.Seconds()))}
 	latencies := make([][]time.Duration, len(result.Seconds))
 	var successes []time.Time
 	for _, write := range writes {
-		if at, ok := secondOf(write.due, begin, len(latencies)); ok && write.outcome != refused {
+		if at, ok := secondOf(write.due, begin, len(latencies)); ok && write.outcome != rejected {
 			latencies[at] = append(latencies[at], write.ended.Sub(write.due))
 		}
 		at, ok := secondOf(write.ended, begin, len(latencies))
@@ -49,9 +49,9 @@ func summarize(writes, reads []request, begin time.Time, duration time.Duration)
 			result.Written++
 			result.Seconds[at].Written++
 			successes = append(successes, write.ended)
-		case refused:
-			result.Refused++
-			result.Seconds[at].Refused++
+		case rejected:
+			result.Rejected++
+			result.Seconds[at].Rejected++
 		case failed:
 			result.Failed++
 		}
@@ -82,18 +82,18 @@ func summarize(writes, reads []request, begin time.Time, duration time.Duration)
 	return result
 }
 
-func secondOf(moment, begin time.Time, count int) (int, bool) {
-	since := moment.Sub(begin)
+func secondOf(t, begin time.Time, count int) (int, bool) {
+	since := t.Sub(begin)
 	return int(since / time.Second), since >= 0 && int(since/time.Second) < count
 }
 
-// quantile sorts the times. Without any, it is 0.
-func quantile(times []time.Duration, share float64) float64 {
+// quantile sorts times in place and returns a quantile in milliseconds, or 0 if times is empty.
+func quantile(times []time.Duration, fraction float64) float64 {
 	if len(times) == 0 {
 		return 0
 	}
 	slices.Sort(times)
-	return milliseconds(times[int(float64(len(times))*share)])
+	return milliseconds(times[int(float64(len(times))*fraction)])
 }
 
 func milliseconds(d time.Duration) float64 {

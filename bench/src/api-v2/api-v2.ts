@@ -20,7 +20,7 @@ const operations = [
   { name: 'raw-scan', goal: 0.7 },
 ] as const
 
-/** One build in two configurations. */
+/** The two configurations to compare. Both use the same build. */
 const sides = [
   { impl: 'v2', config: '[storage]\napi-version = 2\nenable-ttl = true\n' },
   { impl: 'v1', config: '' },
@@ -100,7 +100,7 @@ async function compare(
   for (const side of started) {
     await driver.drive(side, { ...common, operation: 'load', callerCount: loadCallerCount, seed })
   }
-  // Gets and scans come after the puts: most keys then have several versions, as in a store that is in use.
+  // Run gets and scans after the puts, so that most keys have several versions, as in a production store.
   for (const { name, goal } of operations) {
     const results = new Map<string, DriveResult[]>()
     for (let round = 0; round < roundCount; round++) {

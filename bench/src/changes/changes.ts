@@ -123,7 +123,7 @@ class Samples {
     for (const value of values) known.push(value)
   }
 
-  /** Our server is the first one. */
+  /** Reports the quantile of each server, and the ratios of the first server (StrataKV) to the others. */
   reportResults(report: Report, { name, fraction, unit, better }: ResultSpec): void {
     const results = [...this.#values].map(([impl, values]) => ({ impl, value: quantile(values, fraction) }))
     for (const { impl, value } of results) report.measure({ case: name, impl, value, unit, better })

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 
-/** Clock ticks in which Linux counts the CPU time of a process. */
+/** Length of the clock tick in which Linux reports process CPU time (`USER_HZ` = 100). */
 const tickMs = 10
 
-/** CPU time in milliseconds that a process has used so far, with all its threads. */
+/** Returns the CPU time that all threads of a process have used so far, in milliseconds. */
 export function cpuMs(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
   // The command name is in parentheses and may contain spaces, so fields are counted after it.

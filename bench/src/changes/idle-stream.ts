@@ -8,7 +8,10 @@ import { cpuMs } from './cpu-time.ts'
 import { countRows, type Trial } from './trials.ts'
 import { openWatchedStore } from './watched-store.ts'
 
-/** The CPU time of a store with many regions and no writes: without a subscriber, and with one that follows all regions. */
+/**
+ * Measures the CPU usage of a store with many regions and no writes, both without a subscriber and with one subscriber
+ * to all regions.
+ */
 export async function measureIdle(
   { directory }: Trial,
   { configPath, regionCount, seconds }: { configPath: string; regionCount: number; seconds: number },

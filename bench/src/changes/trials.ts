@@ -15,7 +15,10 @@ export interface Trial {
   readonly directory: string
 }
 
-/** Subscribes while the store is written to at full speed, then reads the same changes again as a catch-up. */
+/**
+ * Measures live throughput by subscribing during unthrottled writes, then catch-up throughput by reading the same
+ * changes again.
+ */
 export async function rowsPerSecond(server: ServerUnderTest, trial: Trial): Promise<{ live: number; catchUp: number }> {
   const store = await openWatchedStore(server.target, server.address)
   try {
@@ -37,12 +40,15 @@ export async function rowsPerSecond(server: ServerUnderTest, trial: Trial): Prom
   }
 }
 
-/** Excludes the start-up time of the writer process. */
+/** Estimates when writing began, so that the startup time of the writer process is not measured. */
 function firstWriteAt(acknowledgedAtMs: readonly number[], startedAt: number): number {
   return Math.max(startedAt, Math.min(...acknowledgedAtMs.slice(0, callerCount)))
 }
 
-/** Milliseconds from the acknowledgement of each write to the consumer. 0: the consumer was faster. */
+/**
+ * Returns, for each write, the milliseconds from its acknowledgement until the consumer received it, or 0 if the
+ * consumer received it first.
+ */
 export async function lagsAtHalfLoad(server: ServerUnderTest, trial: Trial): Promise<number[]> {
   const full = await write(server, { ...trial, durationMs: trial.durationMs / 2 }, { rowsPerWrite: 1, rate: 0 })
   const store = await openWatchedStore(server.target, server.address)
@@ -63,7 +69,7 @@ export async function lagsAtHalfLoad(server: ServerUnderTest, trial: Trial): Pro
 
 const text = new TextDecoder()
 
-/** Counts the rows that a consumer gets. */
+/** Subscribes at `from` and counts the rows received. */
 export function countRows(store: WatchedStore, from: Position, onKey: (key: Uint8Array) => void = () => {}) {
   let seenCount = 0
   let wantedCount = Number.POSITIVE_INFINITY
@@ -116,7 +122,7 @@ export function quantile(values: readonly number[], fraction: number): number {
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * fraction))]!
 }
 
-/** The machine's monotonic clock, which the writer reads too. */
+/** Reads the system-wide monotonic clock, which the writer process also uses. */
 function nowMs(): number {
   return Number(process.hrtime.bigint()) / 1e6
 }

@@ -20,7 +20,7 @@ export interface Subscription {
 
 /** A store with a change feed. Both implementations are called from Node, over the same gRPC client. */
 export interface WatchedStore {
-  /** Everything that is written from now on comes after this position. */
+  /** Returns the current position. All subsequent writes are ordered after it. */
   position(): Promise<Position>
   /** Writes the pairs together, and resolves when the write is synced. */
   write(pairs: readonly Pair[]): Promise<void>

@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util'
 import { seededRandom, sleep, systemClock } from '@stratakv/core'
 import { openWatchedStore, type Pair, type Target, type WriteKind } from './watched-store.ts'
 
-/** What the writer prints. */
+/** The JSON output of the writer process. */
 export interface Written {
   readonly writesPerSecond: number
   /**

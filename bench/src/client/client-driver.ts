@@ -1,6 +1,6 @@
-// Drives a cluster through @stratakv/client, as go-kv does through client-go: the same operations, keys and metrics,
-// one JSON object at the end. Without --address the node is opened in this process, from --data-dir, and called
-// without sockets.
+// Load generator that uses @stratakv/client. It mirrors go-kv, which uses client-go: the same operations, keys and
+// metrics, printed as one JSON object at the end. Without --address, it opens an embedded node on --data-dir and calls
+// it in process.
 import { parseArgs } from 'node:util'
 import type { TikvClient } from '@stratakv/client'
 import { connect } from '@stratakv/client/grpc'

@@ -11,7 +11,7 @@ import type { Operation } from './operations.ts'
 
 const valueBytes = 256
 const loadCallerCount = 64
-/** One caller shows what a call costs, many show what the batching of calls saves. */
+/** One caller measures the cost of a single call; 64 callers measure the gain from request batching. */
 const callerCounts = [1, 64]
 
 interface Case {
@@ -30,7 +30,9 @@ const cases: readonly Case[] = [
 /** The three ways to access the same node. */
 type Side = 'in-process' | 'grpc' | 'client-go'
 
-/** Clients: ours in the node's process, ours over gRPC, and Go's on the same server. */
+/**
+ * Compares three clients: the TypeScript client in the node's process, the TypeScript client over gRPC, and client-go.
+ */
 export const clientBench: Bench = {
   name: 'client',
   summary: 'the TypeScript client in-process and over gRPC, and client-go on the same server',
@@ -163,7 +165,7 @@ function reportResults(report: Report, name: string, results: ReadonlyMap<Side, 
     report.measure({ case: `${name}/core`, impl: side, value, unit: 'ops/cpu-s', better: 'higher' })
   }
   if (results.has('client-go')) {
-    // The claim is about our client over gRPC, against Go's on the same server.
+    // The relevant comparison is between the TypeScript client over gRPC and client-go, on the same server.
     report.ratio({
       case: `${name}/core`,
       ratio: perCore('grpc') / perCore('client-go'),

@@ -1,7 +1,7 @@
-/** As go-kv names them. */
+/** Operation names, identical to those of go-kv. */
 export type Operation = 'load' | 'raw-get' | 'raw-put' | 'raw-batch-get' | 'txn-load' | 'txn-two'
 
-/** Keys of one batch-get. */
+/** Number of keys per batch get. */
 export const batchKeyCount = 100
 
 const encoder = new TextEncoder()

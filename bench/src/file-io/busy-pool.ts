@@ -7,14 +7,14 @@ export interface BusyPool {
   end(): Promise<void>
 }
 
-/** Text that compresses somewhat, as keys and values do: a deflate of it takes tens of milliseconds. */
+/** Moderately compressible input, like real keys and values. Deflating it takes tens of milliseconds. */
 const text = new TextEncoder()
   .encode(
     Array.from({ length: 30_000 }, (_, index) => `{"id":${index * 7919},"name":"user ${index % 977}"}`).join('\n'),
   )
   .subarray(0, 1024 * 1024)
 
-/** Keeps `count` deflates running, each followed by the next, as compression of blocks and of streams would. */
+/** Keeps `count` deflate jobs running back to back, to simulate block and stream compression. */
 export function keepPoolBusy(count: number): BusyPool {
   let ending = false
   const work = async () => {

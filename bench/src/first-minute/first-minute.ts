@@ -6,7 +6,7 @@ import { Clone, withoutNpm } from '../clone.ts'
 import { startServer } from '../kv/process.ts'
 import { putAndGetTikv } from '../start/first-request.ts'
 
-/** What a newcomer and a developer wait for. */
+/** Measures the setup and build times that a new user or a developer experiences. */
 export const firstMinuteBench: Bench = {
   name: 'first-minute',
   summary: 'from a fresh clone: install, first response, tests, build; with --against COMMIT beside another commit',
@@ -17,16 +17,16 @@ export const firstMinuteBench: Bench = {
 const cases = {
   install: '`npm ci`, with the packages in npm’s cache',
   'start-to-answer': '`npm start` with nothing built, until a put and a get succeed',
-  'start-again': 'the same, when nothing has changed',
+  'start-again': '`npm start` again, with nothing changed',
   test: '`npm test` on the clone',
-  'test-again': 'the same after a change of one file; of this commit alone',
+  'test-again': '`npm test` after changing one file; measured for HEAD only',
   'build-all': '`npm run build`, with nothing built',
 } as const
 type Case = keyof typeof cases
 
 /** A file with many dependents and many dependencies. */
 const changedFile = 'packages/raftstore/src/replica/replica.ts'
-/** The oldest commits build for minutes before they start. */
+/** Startup timeout. It is long because the oldest commits take minutes to build before they start. */
 const maxStartMs = 600_000
 
 async function run({ report, quick, against }: BenchContext): Promise<void> {
@@ -70,7 +70,7 @@ async function run({ report, quick, against }: BenchContext): Promise<void> {
   for (const [name, description] of Object.entries(cases)) report.note(`${name}: ${description}.`)
 }
 
-/** @param extent the last step to run; later steps take longer */
+/** @param lastStep the last step to run; later steps take longer */
 async function measure(
   clone: Clone,
   seconds: Record<Case, number[]>,

@@ -1,7 +1,7 @@
 import { scaleLinear, scaleLog } from 'd3-scale'
 import { area, line } from 'd3-shape'
 
-/** One side of the comparison. All lists have a number for each second. */
+/** The time series of one variant. Each array has one value per second. */
 export interface ChartedSide {
   readonly name: string
   readonly written: readonly number[]
@@ -26,7 +26,7 @@ const rows: readonly Row[] = [
   { title: 'Writes per second', series: 'written' },
   { title: 'p99 write latency per second, ms', series: 'p99Ms', isLogarithmic: true },
   { title: 'Level-0 files (maximum over stores)', series: 'level0Files' },
-  { title: 'Rejected writes per second', series: 'refused' },
+  { title: 'Rejected writes per second', series: 'rejected' },
 ]
 
 const style = `
@@ -49,8 +49,8 @@ const style = `
   `
 
 /**
- * Draws a column for each side and a row for each metric, by second. All panels of a row have the same scale. Returns
- * an SVG image.
+ * Draws per-second charts as an SVG image, with one column per variant and one row per metric. All panels of a row have
+ * the same scale.
  */
 export function drawChart(title: string, sides: readonly ChartedSide[]): string {
   const width = margin.left + sides.length * (panel.width + gap.x) - gap.x + margin.right

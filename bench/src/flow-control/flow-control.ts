@@ -13,7 +13,7 @@ import { countLeaderChanges } from './leader-changes.ts'
 import { level0BySecond, level0Counts } from './level0-files.ts'
 import { buildTimelineDriver, type DriveTimeline, type Timeline, type TimelineLoad } from './timeline.ts'
 
-/** One build with different configurations. The first is the default. */
+/** The configurations to compare, all with the same build. The first is the default configuration. */
 const sides = [
   { impl: 'adaptive', config: 'enable = true\npolicy = "adaptive"' },
   { impl: 'tikv-6.1', config: 'enable = true\npolicy = "tikv-6.1"' },
@@ -31,21 +31,21 @@ const loads = [
 const defaultStoreCount = 3
 
 /**
- * A small, slow disk, for which stores choose 4 MiB memtables. Write stalls depend on the number of memtables, not
- * their size, so they last as long as with 32 MiB memtables at 12 MiB/s. But nine concurrent stores still leave some
- * CPU idle.
+ * Simulates a small, slow disk, for which stores choose 4 MiB memtables. Write stalls depend on the number of
+ * memtables, not their size, so they last as long as with 32 MiB memtables at 12 MiB/s, while nine concurrent stores
+ * still do not saturate the CPU.
  */
 const diskBytes = MiB(256)
 const tableBytesPerSecond = MiB(1.5)
 
-/** Large values, because most of the CPU time depends on the number of writes. */
+/** Values are large to keep CPU usage low, because CPU time depends mostly on the number of writes. */
 const valueBytes = KiB(16)
-/** 64 MiB of values, so that the tree has three levels. */
+/** 64 MiB of values, so that the LSM tree has three levels. */
 const recordCount = 4096
 
 /** Number of level-0 files that triggers a compaction in LevelDB. */
 const level0CompactionTrigger = 4
-/** A store that still writes to the engine fills a memtable more often than this. */
+/** A store counts as idle after this long without a memtable flush or compaction. */
 const idleMs = 15_000
 const maxIdleWaitMs = 600_000
 
@@ -56,7 +56,7 @@ interface Side {
   readonly cluster: StrataCluster
 }
 
-/** One side under one load. */
+/** The result of one variant under one load. */
 interface SideResult extends Timeline {
   readonly impl: SideName
   readonly elections: number
@@ -101,7 +101,7 @@ async function run(context: BenchContext): Promise<void> {
   const times = quick
     ? { fill: 1, sustained: 1, warmup: 1, load: 2 }
     : { fill: 90, sustained: 120, warmup: 60, load: 300 }
-  // Nine stores take most of a quick run to start.
+  // Starting nine stores would dominate a quick run.
   const storeCount = quick ? 1 : defaultStoreCount
   report.begin({
     storeCount,
@@ -157,7 +157,7 @@ async function run(context: BenchContext): Promise<void> {
       if (!quick && running.length === sides.length) writeFileSync(chartFile, chartOf(name, results))
     }
     report.note(
-      'All sides run at the same time, each with a cluster of its own. Latencies count from the scheduled start of a write.',
+      'All variants run concurrently, each on its own cluster. Latencies are measured from the scheduled start of a write.',
     )
     report.note('qps-swing: standard deviation of the writes of each second, divided by their mean.')
   } finally {
@@ -167,7 +167,10 @@ async function run(context: BenchContext): Promise<void> {
   }
 }
 
-/** Fills the LSM trees of all sides, and returns the write rate that the engine's own write stalls allow. */
+/**
+ * Fills the LSM trees of all variants, and returns the write rate that the engine sustains with only its own write
+ * stalls.
+ */
 async function measureSustained(running: readonly Side[], drive: DriveTimeline, load: TimelineLoad): Promise<number> {
   const timelines = await Promise.all(running.map(({ cluster }) => drive(cluster.address, load)))
   const baseline = running.findIndex(({ impl }) => impl === 'off')
@@ -189,7 +192,7 @@ function level0CountsOf({ dataDirectory }: StrataCluster['stores'][number]) {
   return level0Counts(readFileSync(join(dataDirectory, 'kv', 'LOG'), 'utf8'))
 }
 
-/** Resolves when all stores have written what was left of the load before, and compaction has caught up. */
+/** Resolves when all stores have applied the backlog of the previous load and compaction has caught up. */
 async function waitForIdle({ stores }: StrataCluster): Promise<void> {
   const clock = systemClock()
   const end = clock.now() + maxIdleWaitMs
@@ -219,7 +222,9 @@ function reportResults({ report, quick }: BenchContext, load: string, results: r
     const count = seconds.filter(({ written }) => written === 0).length
     report.note(`${load}: ${impl} has ${count} of ${seconds.length} seconds without a write.`)
     if (impl === 'off' && count === 0 && !quick)
-      report.note(`${load} does not count: the engine's write stalls never stopped all writes for a second.`)
+      report.note(
+        `${load} is not a valid comparison: the engine's write stalls never blocked all writes for a full second.`,
+      )
   }
 }
 
@@ -246,7 +251,7 @@ function qpsSwing({ seconds, written }: Timeline): number {
   return mean === 0 ? 0 : Math.sqrt(variance) / mean
 }
 
-/** Starts measuring CPU utilization. The returned function reports it since then, from 0 to 1. */
+/** Starts measuring CPU utilization. The returned function reports the utilization since this call, from 0 to 1. */
 function busyShareOfCores(): () => number {
   const read = () => {
     const times = cpus().map((core) => core.times)

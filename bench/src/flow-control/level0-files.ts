@@ -1,6 +1,6 @@
-/** The number of level-0 files, starting at a point in time. */
+/** The number of level-0 files after a flush or compaction. */
 export interface Level0Count {
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly at: number
   readonly count: number
 }
@@ -10,9 +10,9 @@ const flushPattern = /^Level-0 table #\d+: [1-9]\d* bytes OK/
 const compactionPattern = /^compacted to: files\[ (\d+) /
 
 /**
- * Reads the level-0 file count over time from LevelDB's info log (`LOG`), which records the count after each
- * compaction, and each memtable flush. Before the first compaction the count can be too high, because LevelDB places a
- * flushed file at a deeper level if it overlaps no other.
+ * Reads the level-0 file count over time from LevelDB's info log (`LOG`), which records each memtable flush and the
+ * file count after each compaction. Before the first compaction the count can be too high, because LevelDB places a
+ * flushed file at a deeper level if it overlaps no other file.
  */
 export function level0Counts(log: string): Level0Count[] {
   const counts: Level0Count[] = []
@@ -31,7 +31,7 @@ export function level0Counts(log: string): Level0Count[] {
   return counts
 }
 
-/** The largest number of files at level 0 in each second from `beganAt` on. */
+/** Returns the maximum number of level-0 files in each second, starting at `startedAt`. */
 export function level0BySecond(counts: readonly Level0Count[], beganAt: number, seconds: number): number[] {
   return Array.from({ length: seconds }, (_, second) => {
     const [from, to] = [beganAt + second * 1000, beganAt + (second + 1) * 1000]

@@ -1,7 +1,7 @@
 import { buildGoProgram } from '../kv/go-program.ts'
 import { runCommand } from '../kv/process.ts'
 
-/** One run of the driver. */
+/** The parameters of one run of the Go timeline driver. */
 export interface TimelineLoad {
   /** Writes per second (open loop). 0: a closed loop of 32 callers. */
   readonly writesPerSecond: number
@@ -16,15 +16,15 @@ export interface TimelineLoad {
 export interface TimelineSecond {
   /** Writes that succeeded in this second. */
   readonly written: number
-  /** Writes that were rejected as busy in this second. The field names match the Go driver’s JSON. */
+  /** Writes that were rejected with ServerIsBusy in this second. */
   readonly refused: number
-  /** Latency of the writes that were due in this second. 0 if all of them were rejected. */
+  /** P99 latency of the writes that were scheduled in this second, or 0 if all of them were rejected. */
   readonly p99Ms: number
 }
 
 /** The driver's results. Latencies count from a write's scheduled start; rejected writes have none. */
 export interface Timeline {
-  /** When the first second begins, in milliseconds since 1970. */
+  /** Start of the first second, as Unix time in milliseconds. */
   readonly beganAt: number
   readonly seconds: readonly TimelineSecond[]
   readonly written: number
@@ -35,7 +35,7 @@ export interface Timeline {
   readonly p999Ms: number
   /** The longest time in which no write succeeded. */
   readonly longestGapMs: number
-  /** Latency of reads of another region. */
+  /** P99 latency of reads from a region that is not being written. */
   readonly readP99Ms: number
   readonly failedReads: number
 }

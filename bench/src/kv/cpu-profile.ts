@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** The parts of a `.cpuprofile` that self time needs. */
+/** The fields of a `.cpuprofile` that are needed to compute self time. */
 interface CpuProfile {
   readonly nodes: readonly {
     readonly id: number

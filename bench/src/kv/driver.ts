@@ -13,10 +13,10 @@ export type Operation =
   | 'txn-two'
   | 'txn-lock'
 
-/** One run of the driver. */
+/** The parameters of one run of the Go driver. */
 export interface Drive {
   readonly operation: Operation
-  /** Each keeps one operation in flight. */
+  /** Number of concurrent callers. Each keeps one operation in flight. */
   readonly callerCount: number
   readonly durationMs: number
   /** Warm-up time before measuring. Default: none. */
@@ -28,16 +28,16 @@ export interface Drive {
   readonly seed: number
 }
 
-/** What the driver printed. */
+/** The JSON output of the Go driver. */
 export interface DriveResult {
   readonly opsPerSecond: number
   readonly operations: number
   readonly retries: number
   readonly p50Ms: number
   readonly p99Ms: number
-  /** Requests in one message to the server. */
+  /** Mean number of requests per BatchCommands message. */
   readonly meanBatchSize: number
-  /** For `txn-lock`: the time from the request for a lock until the transaction has the lock. */
+  /** For `txn-lock`: the latency of acquiring a pessimistic lock. */
   readonly lockP50Ms?: number
   readonly lockP99Ms?: number
   /** CPU time of all threads of the driver process. */

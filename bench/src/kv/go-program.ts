@@ -3,7 +3,10 @@ import { fileURLToPath } from 'node:url'
 import { runCommand } from './process.ts'
 
 const moduleDirectory = fileURLToPath(new URL('../../go-kv', import.meta.url))
-/** Binaries are kept here, because Go relinks one only when its sources have changed. */
+/**
+ * Output directory for binaries. It is kept between runs, so that Go relinks a binary only when its sources have
+ * changed.
+ */
 const programDirectory = fileURLToPath(new URL('../../.bin', import.meta.url))
 
 /** Builds a command of the module `go-kv`, for example `./phases`. @returns the path of the binary */

@@ -28,7 +28,7 @@ const workloads: readonly Workload[] = [
   { name: 'txn-rmw', load: 'txn-load', etcdOperation: 'Range, then Txn that compares mod_revision' },
 ]
 
-/** Whole servers, driven by one Go program through their own clients. */
+/** End-to-end benchmark of StrataKV and etcd, driven by one Go program through each system's own client. */
 export const kvBench: Bench = {
   name: 'kv',
   summary: 'RawGet, RawPut and read-modify-write transactions through client-go, against etcd through clientv3',
@@ -128,7 +128,7 @@ interface ResultSpec {
   readonly callerCount: number
   /** By `callerCount/impl`. */
   readonly results: ReadonlyMap<string, readonly DriveResult[]>
-  /** Ours first. */
+  /** Implementation names, with the current StrataKV build first. */
   readonly impls: readonly string[]
 }
 

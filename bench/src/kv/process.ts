@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 
-/** A server that runs beside the benchmark. */
+/** A server that runs as a child process of the benchmark. */
 export interface ServerProcess {
-  /** What it printed on standard output up to being ready. */
+  /** The server's output up to the readiness marker. */
   readonly output: string
   readonly pid: number
   /** Sends the signal, SIGTERM by default, and resolves when the server has exited. */
@@ -17,7 +17,10 @@ export interface ServerStart {
   readonly readyText: string
   /** Start-up timeout. Default: 30 seconds. */
   readonly maxReadyMs?: number
-  /** For npm, which runs the server in a process of its own: both are stopped. */
+  /**
+   * Runs the command in its own process group, and signals the whole group. Needed for npm, which runs the server as a
+   * child process.
+   */
   readonly isGroup?: boolean
   /** Added to this process's environment. */
   readonly env?: Readonly<Record<string, string>>

@@ -6,7 +6,7 @@ import { type ServerProcess, startServer } from './process.ts'
 /** A server under load: its address, and how to stop it. */
 export interface ServerUnderTest extends Pick<ServerProcess, 'stop'> {
   readonly target: 'stratakv' | 'etcd'
-  /** Its name in the report: its target, or the commit that it was built from. */
+  /** The server's name in the report: `target`, or the commit that it was built from. */
   readonly impl: string
   /** What the driver connects to. */
   readonly address: string
@@ -14,17 +14,17 @@ export interface ServerUnderTest extends Pick<ServerProcess, 'stop'> {
   readonly apiVersion?: 2
 }
 
-/** A server that is one process. */
+/** A server that consists of a single process. */
 export interface SingleServer extends ServerUnderTest {
   readonly pid: number
 }
 
 export const commandPath = fileURLToPath(new URL('../../../packages/stratakv/dist/main.js', import.meta.url))
 
-/** Another commit beside this one. */
+/** A build of another commit, for comparison. */
 export interface OtherBuild {
   readonly commit: string
-  /** Its `stratakv`. */
+  /** Path of that build's `stratakv` executable. */
   readonly command: string
 }
 
@@ -63,8 +63,8 @@ export async function startStrata(
 }
 
 /**
- * Starts etcd with its defaults, which sync every write before acknowledging it. Its port cannot be 0, so a free one is
- * looked up first.
+ * Starts etcd with its defaults, which sync every write before acknowledging it. etcd cannot listen on port 0, so free
+ * ports are found first.
  */
 export async function startEtcd(directory: string): Promise<SingleServer> {
   const [client, peer] = [await freeAddress(), await freeAddress()]

@@ -7,9 +7,8 @@ export interface BusyLoop {
 }
 
 /**
- * Simulates the event loop of a PD whose scheduling pass takes `passMs` of simulated time. The scheduler counts each
- * pass in the metric `pd_scheduler_event_count`. The loop is then busy, and events are delayed until that time has
- * passed.
+ * Simulates the event loop of a PD whose scheduling pass takes `passMs` of simulated time. A pass is detected through
+ * the metric `pd_scheduler_event_count`; timers are then delayed until the pass would have finished.
  */
 export function busyLoop(time: SimulatedClock, passMs: number): BusyLoop {
   let busyUntil = 0

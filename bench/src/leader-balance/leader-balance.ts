@@ -2,7 +2,7 @@ import type { PlacementConfig } from '@stratakv/pd-scheduler'
 import type { Bench, BenchContext } from '../bench.ts'
 import { evenRegions, rebalanceLeaders } from './restarted-store.ts'
 
-/** After a restart a store has no leaders, and they are transferred back one by one. */
+/** Measures how fast PD transfers leaders back to a restarted store, which initially has none. */
 export const leaderBalanceBench: Bench = {
   name: 'leader-balance',
   summary: 'leader rebalancing after a store restart: simulated time, transfers and CPU; adaptive and as in PD 6.1',
@@ -21,8 +21,8 @@ const defaultLimit = 4
 const sides: readonly Side[] = [{ impl: 'adaptive', placement: {}, settings: {} }, batched(4), batched(1)]
 
 /**
- * PD 6.1 checks the limit once per batch, so up to `limit - 1 + batch` transfers run at a time. Ours would enforce the
- * limit strictly.
+ * PD 6.1 checks the limit once per batch, so up to `limit - 1 + batch` transfers run at a time. StrataKV's PD enforces
+ * the limit strictly, so the limit is raised to match.
  */
 function batched(batch: number): Side {
   const leaderScheduleLimit = defaultLimit - 1 + batch
@@ -32,7 +32,7 @@ function batched(batch: number): Side {
 const passMs = 15
 
 async function run({ report, quick, seed, wants }: BenchContext): Promise<void> {
-  // With fewer leaders on each of 30 stores, 5% of them would be less than PD's tolerance.
+  // With fewer regions, 5% of a store's leaders in the 30-store case would be below PD's balance tolerance.
   const regionCounts = quick ? [3000] : [300_000, 300_000, 300_000]
   report.begin({ regions: regionCounts, replicas: 3, passMs, balancedWithin: 0.05 })
   const clusters = [

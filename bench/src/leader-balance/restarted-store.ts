@@ -19,22 +19,22 @@ export interface RestartedStoreCase {
 }
 
 export interface RestartedStoreResult {
-  /** Simulated time until every store has its share of the leaders, give or take 5%, in seconds. */
+  /** Simulated seconds until every store's leader count is within 5% of the mean. */
   readonly balancedSeconds: number
   readonly moveCount: number
   /** Minimum number of transfers that balances all stores. */
   readonly minMoveCount: number
-  /** Regions whose leader was moved more than once. */
+  /** Number of regions whose leader was transferred more than once. */
   readonly repeatedCount: number
   /** Maximum number of concurrent transfers. */
   readonly maxInFlight: number
-  /** CPU time of one move, µs: region heartbeats, schedulers, and the simulated stores. */
+  /** CPU time per transfer in microseconds, including region heartbeats, schedulers, and the simulated stores. */
   readonly usPerMove: number
 }
 
 const balancedShare = 0.05
 const storeHeartbeatMs = 10_000
-/** The run ends when no leader has moved for this long, ms: no scheduler pauses for longer. */
+/** The run ends when no leader has been transferred for this long. It exceeds the maximum interval of any scheduler. */
 const idleMs = 12_000
 const stepMs = 1000
 const savedMs = 10_000
@@ -46,7 +46,7 @@ export function evenRegions(regionCount: number, storeCount: number): Region[] {
     new TextEncoder().encode(index === 0 || index === regionCount ? '' : `k${index.toString().padStart(7, '0')}`)
   return Array.from({ length: regionCount }, (_, index) => {
     const id = 10 + index * 4
-    // Each store shares regions with all others, not only with its neighbours.
+    // Each store shares regions with all other stores, not only with its neighbors.
     const stride = 1 + (Math.floor(index / storeCount) % Math.max(1, Math.floor((storeCount - 1) / 2)))
     const peers = [0, 1, 2].map(
       (replica): Peer => ({
@@ -118,7 +118,8 @@ export async function rebalanceLeaders(scenario: RestartedStoreCase): Promise<Re
   const due: { readonly at: number; readonly operators: RegionOperator[] }[] = []
   const execute = ({ regionId, step: dispatch }: RegionOperator) => {
     inFlightCount--
-    if (dispatch.type !== 'transfer-leader') throw new Error(`region ${regionId} got a ${dispatch.type}`)
+    if (dispatch.type !== 'transfer-leader')
+      throw new Error(`expected a transfer-leader step for region ${regionId}, got ${dispatch.type}`)
     moveCount++
     moved.add(regionId)
     movedAt = loop.clock.now()
@@ -140,7 +141,7 @@ export async function rebalanceLeaders(scenario: RestartedStoreCase): Promise<Re
     })
   }
 
-  // Let PD persist all regions first. A long-running PD has nothing to persist when leaders move.
+  // Let PD persist all regions first, because a long-running PD has nothing to persist during leader transfers.
   await time.advance(savedMs)
   const startedAt = time.now()
   const cpuBefore = process.cpuUsage()

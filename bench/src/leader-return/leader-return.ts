@@ -96,10 +96,12 @@ function reportResults(report: BenchContext['report'], phases: readonly Phase[],
     })
   }
   report.ratio({ case: 'p99/meanwhile', ratio: meanwhile!.p99Ms / before!.p99Ms, against: 'before', better: 'lower' })
-  report.note('Meanwhile: from when the restarted store serves until all stores lead their share, give or take 5%.')
+  report.note(
+    'meanwhile: from when the restarted store is serving until every store’s leader count is within 5% of the mean.',
+  )
 }
 
-/** Resolves when each store leads its share of all regions, give or take 5%. */
+/** Resolves when every store's leader count is within 5% of the mean. */
 async function waitForLeaderBalance(pdAddress: string, regionCount: number, clock: Clock): Promise<void> {
   const deadline = clock.now() + maxBalanceMs
   for (;;) {
@@ -110,7 +112,9 @@ async function waitForLeaderBalance(pdAddress: string, regionCount: number, cloc
     const isEven = counts.every((count) => Math.abs(count - mean) <= Math.max(1, mean * balancedShare))
     if (mean * storeCount >= regionCount && isEven) return
     if (clock.now() > deadline)
-      throw new Error(`after ${maxBalanceMs / 1000} s the stores lead ${counts.join(', ')} regions`)
+      throw new Error(
+        `leaders are not balanced after ${maxBalanceMs / 1000} s: the leader counts are ${counts.join(', ')}`,
+      )
     await sleep(clock, pollMs)
   }
 }

@@ -29,7 +29,7 @@ export interface PhasedWrites {
 }
 
 export interface PhasedWriter {
-  /** Splits the keys into regions of the same number of records. */
+  /** Splits the key space into regions with equal numbers of records. */
   split(pdAddress: string, of: { readonly regionCount: number; readonly recordCount: number }): Promise<void>
   write(pdAddress: string, load: SteadyLoad): PhasedWrites
 }

@@ -13,7 +13,7 @@ const replicaCount = 3
 const callerCount = 16
 const valueBytes = 100
 
-/** One build in three configurations, which a running store can change between. */
+/** The lock modes to compare. They can be switched online, so all of them run on the same cluster. */
 const sides = [
   { impl: 'in-memory', pipelined: true, inMemory: true },
   { impl: 'pipelined', pipelined: true, inMemory: false },
@@ -22,13 +22,13 @@ const sides = [
 
 type Side = (typeof sides)[number]
 
-/** With hot rows, transactions wait for each other's locks most of the time; with spread rows, hardly ever. */
+/** `hot`: transactions usually wait for each other's locks. `spread`: lock conflicts are rare. */
 const tables = [
   { name: 'spread', recordCount: 10_000 },
   { name: 'hot', recordCount: 128 },
 ] as const
 
-/** Enough to show that the benchmark runs. */
+/** Number of records in a `--quick` run. */
 const quickRecordCount = 500
 
 const disks = [
@@ -53,7 +53,7 @@ const metrics = [
   },
 ] as const
 
-/** Measures what a cluster gains when it keeps pessimistic locks in memory. */
+/** Measures the benefit of in-memory pessimistic locks over pipelined and persisted locks. */
 export const pessimisticLockBench: Bench = {
   name: 'pessimistic-lock',
   summary: 'Pessimistic locks in memory against persisted ones: three replicas, hot and spread rows',
@@ -99,7 +99,7 @@ async function run(context: BenchContext): Promise<void> {
     report.note(
       'A transaction locks, reads and writes four rows, one after another. lock: from the request until the lock is held.',
     )
-    report.note('bytes-written: by all three stores, as the kernel counts them.')
+    report.note("bytes-written: total of all three stores, according to the kernel's I/O accounting.")
   } finally {
     rmSync(directory, { recursive: true, force: true })
   }

@@ -1,6 +1,6 @@
 import { type Random, randomBelow } from '@stratakv/core'
 
-/** The relative change of a metric across many paired measurements. 0.01 is 1 % more. */
+/** The relative change of a metric across many paired measurements; 0.01 means an increase of 1%. */
 export interface Change {
   readonly median: number
   /** The 95 % confidence interval of the median. */
@@ -14,8 +14,9 @@ export interface Pair {
 }
 
 /**
- * Combines two crossover trials in which two nodes ran side by side: the first node had the change in trial `one`, the
- * second in `other`. Comparing the means of both nodes cancels differences between the nodes and between the trials.
+ * Combines the two trials of a crossover design, in which two nodes run concurrently. The treatment is applied to the
+ * first node in trial `one`, and to the second node in trial `other`. Geometric means cancel out the differences
+ * between the nodes and between the trials.
  */
 export function crossed(one: readonly [number, number], other: readonly [number, number]): Pair {
   return { before: Math.sqrt(one[1] * other[0]), after: Math.sqrt(one[0] * other[1]) }

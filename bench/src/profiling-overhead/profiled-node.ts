@@ -10,10 +10,10 @@ import { memoryNodeConfig } from '../memory-node.ts'
 
 export type Command = 'on' | 'off' | 'begin' | 'end' | 'stop'
 
-/** What the process has used since `begin`. */
+/** The resource usage of the process since `begin`. */
 export interface Usage {
   readonly cpuMs: number
-  /** Times for which the profiler stopped the main thread. */
+  /** Durations of the pauses that the profiler caused on the main thread. */
   readonly pausesMs: readonly number[]
 }
 
@@ -70,7 +70,7 @@ async function ownShareOf(profiles: Profiles): Promise<number> {
   return ownValue(root) / sumOf(root.callees.values(), ({ total }) => total)
 }
 
-/** Sum of the stacks that have a function of the profiler, or of its dependencies. */
+/** Sums the samples whose stack contains a function of the profiler or of its dependencies. */
 function ownValue({ callees }: StackNode): number {
   const isOwn = /\/profiler\/|pprof|^node:inspector/
   return sumOf(callees.values(), (callee) => (isOwn.test(callee.file) ? callee.total : ownValue(callee)))

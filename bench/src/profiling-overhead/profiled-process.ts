@@ -8,7 +8,7 @@ import type { Command, StopResult, Usage } from './profiled-node.ts'
 
 type Client = Awaited<ReturnType<typeof connect>>
 
-/** A running `profiled-node.ts`, and a client of it. */
+/** A `profiled-node.ts` child process, and a client connected to it. */
 export class ProfiledProcess {
   readonly client: Client
   readonly #process: ChildProcess

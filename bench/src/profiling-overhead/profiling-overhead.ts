@@ -8,23 +8,29 @@ import { driveAtFixedRate } from './fixed-rate-load.ts'
 import { changeOf, crossed, quantile } from './paired-changes.ts'
 import { ProfiledProcess } from './profiled-process.ts'
 
-/** What continuous profiling costs a busy node. */
+/** Measures the overhead of continuous profiling on a node under load. */
 export const profilingOverheadBench: Bench = {
   name: 'profiling-overhead',
-  summary: 'CPU time and p99 of a node with its profiler on against off, and how long a capture stops it',
+  summary: 'CPU time and p99 latency of a node with the profiler on and off, and the pause that a capture causes',
   run,
 }
 
 /**
- * Each trial lasts one profiling interval, so it includes one round of encoding and writing. This is the shortest
- * interval that a node allows. The default is a minute, so these results overstate the default overhead.
+ * Profiling interval, and the duration of a trial, so that each trial encodes and writes one profile. This is the
+ * minimum that a node allows. The default is one minute, so the results overstate the default overhead.
  */
 const intervalMs = 10_000
 
-/** Rate per node. Far below a node's capacity, because p99 on a saturated machine says nothing about the node. */
+/**
+ * Operations per second per node. It is far below a node's capacity, because p99 latency on a saturated machine is not
+ * meaningful.
+ */
 const perSecond = 1000
 
-/** V8 has extra work for a while after a profiler starts, which happens only once in a node's life. */
+/**
+ * Warm-up time after starting the profiler. V8 does extra work for a while after the start, which in production happens
+ * only once per process.
+ */
 const settleMs = 2000
 
 /** Which node has its profiler on. */
@@ -119,7 +125,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
   report.measure({ case: 'start', impl, value: quantile(startsMs, 0.5), unit: 'ms', better: 'lower' })
   report.note('start: the node pauses once when the profiler starts. No other metric includes this pause.')
   report.note(
-    `A trial stores one interval of ${trialMs} ms; the default is one of 60 s. Nodes and load share the machine.`,
+    `Each trial records one profiling interval of ${trialMs} ms; the default interval is 60 s. Nodes and load generator share the machine.`,
   )
 }
 

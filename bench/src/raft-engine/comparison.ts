@@ -2,9 +2,9 @@ import type { Better, Report } from '../report.ts'
 
 /** Target ratios (ours / theirs) of the measured value. */
 export interface Goals {
-  /** Against the better of LevelDB and RocksDB. */
+  /** Target ratio against the better of LevelDB and RocksDB. */
   readonly replaced?: number
-  /** Against the crate. */
+  /** Target ratio against the Rust raft-engine crate. */
   readonly crate?: number
 }
 
@@ -13,7 +13,7 @@ export interface CaseResult {
   readonly unit: string
   readonly better: Better
   readonly goals: Goals
-  /** Medians of the rounds, by side. */
+  /** The median over all rounds, by engine. */
   readonly values: ReadonlyMap<string, number>
   readonly shown?: ReadonlyMap<string, Readonly<Record<string, string>>>
 }
@@ -22,8 +22,8 @@ const ours = 'raft-engine'
 const crate = 'raft-engine-rs'
 
 /**
- * Reports each engine, and the ratios of ours to the better KV engine and to the crate. Returns the goals that were
- * missed.
+ * Reports each engine's result, and the ratios of our Raft Engine to the better KV engine and to the Rust crate.
+ * Returns the goals that were missed.
  */
 export function reportComparison(report: Report, result: CaseResult): readonly string[] {
   const { unit, better, values } = result
@@ -37,7 +37,7 @@ export function reportComparison(report: Report, result: CaseResult): readonly s
   const best = replaced.sort(([, left], [, right]) => (better === 'higher' ? right - left : left - right))[0]
   const missed: string[] = []
   const against = (impl: string, value: number, goal: number | undefined): void => {
-    // Nothing was measured, as when no write overlapped a purge.
+    // A value of 0 means that nothing was measured, for example because no write overlapped a purge.
     if (value === 0) return
     const ratio = own / value
     report.ratio({ case: result.case, ratio, against: impl, better })

@@ -4,10 +4,13 @@ import { type Clock, type RaftLogChange, type RaftLogEngine, sleep } from '@stra
 import type { Load, LoadResult } from './load.ts'
 import { type ProcessUsage, processUsage } from './process-usage.ts'
 
-/** As in a node: 20 bytes below one key. */
+/** Key of the per-region Raft state. As in a real node, it has a value of `stateBytes` bytes. */
 const stateKey = Uint8Array.of(0x52)
 const stateBytes = 20
-/** Number of distinct payloads: more than any batch or block of the compared engines holds. */
+/**
+ * Number of distinct payloads. It exceeds what one batch or block of any compared engine holds, so that repetition does
+ * not help compression.
+ */
 const poolCount = 4096
 
 /** Runs the load on a fresh engine, then closes it. */

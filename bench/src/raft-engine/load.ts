@@ -1,14 +1,14 @@
 /**
- * A load for one engine. `conformance/raft-engine-rs/src/bench.rs` runs the same load on the crate, with threads as
- * callers.
+ * The workload for one engine. `conformance/raft-engine-rs/src/bench.rs` runs the same workload on the Rust crate, with
+ * one thread per writer.
  */
 export interface Load {
   readonly regions: number
-  /** Each keeps one write in flight, and has regions of its own. */
+  /** Number of concurrent writers. Each has its own regions and keeps one write in flight. */
   readonly writers: number
   readonly entryBytes: number
   readonly kind: 'incompressible' | 'json'
-  /** A write has between 1 and this many entries of one region, and a 20-byte state. */
+  /** Maximum number of entries per write. A write appends at least one entry to one region and puts a 20-byte state. */
   readonly maxEntries: number
   readonly seed: number
   readonly warmupMs: number
@@ -27,7 +27,7 @@ export interface Load {
 export interface LoadResult {
   readonly operations: number
   readonly seconds: number
-  /** Payloads of entries, keys and values. */
+  /** Total payload bytes of the entries, keys and values written. */
   readonly userBytes: number
   /**
    * Bytes that this process sent to storage according to the kernel, from the end of the warm-up until the engine was
@@ -36,14 +36,14 @@ export interface LoadResult {
   readonly writtenBytes: number
   /** User and system time of all threads. */
   readonly cpuSeconds: number
-  /** From the intended start of each operation. */
+  /** Latency, measured from the scheduled start of each operation. */
   readonly p50Ms: number
   readonly p99Ms: number
   readonly maxMs: number
   readonly purges: number
-  /** The longest write that overlapped a purge. */
+  /** Maximum latency of the writes that overlapped a purge. */
   readonly purgePauseMs: number
-  /** The event loop's longest delay while a purge ran; absent where there is no event loop. */
+  /** Maximum event loop delay during a purge. Absent for the Rust crate, which has no event loop. */
   readonly purgeLoopDelayMs?: number
 }
 

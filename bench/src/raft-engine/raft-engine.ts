@@ -12,7 +12,10 @@ import { buildSlowDisk } from './slow-disk.ts'
 import type { MemoryResult } from './trial.ts'
 import { compareWrites, type Disk, shapeName } from './write-cases.ts'
 
-/** The Raft log: ours, the engines that it replaces, and the crate whose format it writes. */
+/**
+ * Compares our Raft Engine with Raft logs on LevelDB and RocksDB, and with the Rust raft-engine crate, whose file
+ * format it shares.
+ */
 export const raftEngineBench: Bench = {
   name: 'raft-engine',
   summary:
@@ -66,7 +69,7 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
 
     const missed: string[] = []
     for (const disk of slowDisk === undefined ? [realDisk] : [realDisk, delayedDisk]) {
-      // A quick run has one shape that is compressed, and one on the slowed disk.
+      // A quick run uses one compressible workload on the real disk, and one workload on the slow disk.
       for (const shape of !quick ? shapes : disk === delayedDisk ? shapes.slice(0, 1) : shapes.slice(-1)) {
         if (!wants(shapeName(shape, disk))) continue
         const load: Load = { ...common, ...shape, ...purgeSizes(shape.entryBytes, quick) }
@@ -110,8 +113,8 @@ async function usedBackend(): Promise<string> {
 }
 
 /**
- * Scales the sizes with the entry size, so that each shape goes through several purges and stays near the purge
- * threshold.
+ * Scales the file size and the purge threshold with the entry size, so that each workload goes through several purges
+ * and stays near the threshold.
  */
 function purgeSizes(entryBytes: number, quick: boolean): Pick<Load, 'targetFileSize' | 'purgeThreshold'> {
   const scale = entryBytes / 256

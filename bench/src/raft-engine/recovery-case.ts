@@ -18,7 +18,7 @@ export interface RecoveryCase {
   readonly report: Report
 }
 
-/** Goal: at most twice the crate's time. */
+/** Target: recovery takes at most twice as long as with the Rust crate. */
 const crateGoal = 2
 
 /** Measures the time to open a cleanly closed log. Returns the goals that were missed. */
@@ -61,7 +61,7 @@ function dropPageCache(): void {
   try {
     dropPageCacheNow()
   } catch {
-    // The cache then stays warm for all engines, and the header reports that.
+    // The cache then stays warm for all engines, as the report header states.
   }
 }
 

@@ -7,7 +7,7 @@ import { openRaftEngine } from '@stratakv/raft-engine'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 
-/** Engines that run in a Node process. `raft-engine` is ours; the others are what it is there to replace. */
+/** The engines that run in a Node process: our Raft Engine, and the KV engines that it replaces. */
 export type SideName = 'raft-engine' | 'leveldb' | 'rocksdb'
 
 export interface SideOptions {
@@ -18,7 +18,7 @@ export interface SideOptions {
   readonly compressionThreshold?: number
 }
 
-/** The `maxInlineDropCount` that is recommended for RocksDB. Above it a range delete is cheaper. */
+/** The recommended `maxInlineDropCount` for RocksDB. For more entries, a range delete is cheaper. */
 const maxRocksdbInlineDropCount = 100
 
 /**
@@ -41,7 +41,7 @@ export function openFiles(): {
   return { fileSystem: native, backend: native.backend, close: () => native.close() }
 }
 
-/** Opens an engine in `directory` with its default options, except for the purge sizes of ours. */
+/** Opens an engine in `directory` with default options, except that Raft Engine uses the sizes in `options`. */
 export async function openSide(name: SideName, clock: Clock, options: SideOptions): Promise<RaftLogEngine> {
   const { directory, targetFileSize, purgeThreshold, compressionThreshold } = options
   mkdirSync(directory, { recursive: true })

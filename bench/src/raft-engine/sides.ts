@@ -9,7 +9,7 @@ import type { RecoverResult, Trial } from './trial.ts'
 const trialPath = fileURLToPath(new URL('./trial-process.js', import.meta.url))
 const conformanceDir = fileURLToPath(new URL('../../../conformance', import.meta.url))
 
-/** A trial takes seconds. One that hangs is killed. */
+/** Timeout after which a hung trial is killed. A normal trial takes seconds. */
 const maxTrialMs = 15 * 60_000
 /**
  * Time allowed for a process to exit after it has printed its result. Node 20 can deadlock on exit: the main thread
@@ -44,7 +44,10 @@ export function nodeSide(name: SideName, nodeArguments: readonly string[] = []):
   }
 }
 
-/** The crate, in the program that the real-client suites also build, or the reason why it is unavailable. */
+/**
+ * Returns the variant for the Rust crate, which uses the binary that the conformance suites build, or the reason why it
+ * is unavailable.
+ */
 export async function crateSide(): Promise<Side | { readonly missing: string }> {
   const found = await raftEngineToolchain.find()
   if ('missing' in found) return { missing: `${found.missing}; ${raftEngineToolchain.installHint}` }

@@ -5,16 +5,16 @@ import { hasCommand, runCommand } from '../kv/process.ts'
 
 const sourcePath = fileURLToPath(new URL('../../slow-disk/slow-disk.c', import.meta.url))
 
-/** The environment for a process, and a counter of its syncs. */
+/** The environment variables that delay a process's syncs, and a counter of those syncs. */
 export interface SyncWatch {
   readonly env: Readonly<Record<string, string>>
-  /** Syncs of the process so far. */
+  /** Returns the number of syncs that the process has made so far. */
   count(): number
 }
 
-/** Makes the disk slower for processes that are started with its environment: for LevelDB, RocksDB, Rust and Node alike. */
+/** Simulates a slow disk through `LD_PRELOAD`, so that it applies equally to LevelDB, RocksDB, Rust and Node. */
 export interface SlowDisk {
-  /** Makes each sync take longer, and counts them. */
+  /** Returns a monitor whose environment delays each sync by `delayUs` and counts the syncs. */
   watch(delayUs: number): SyncWatch
   /**
    * Returns an environment that limits a process's write rate to LevelDB's SST files. Flushes and compactions become

@@ -4,7 +4,7 @@ import { runLoad } from './load-run.ts'
 import { openSide } from './side.ts'
 import type { Fill, MemoryResult, RecoverResult, Trial } from './trial.ts'
 
-/** Size of one write of a fill, as in the crate's own recovery benchmark. */
+/** Size of each write batch when filling a log, as in the Rust crate's recovery benchmark. */
 const fillBatchBytes = 2 ** 20
 const poolCount = 4096
 const clock = systemClock()
@@ -71,7 +71,7 @@ function entryCount(engine: RaftLogEngine): number {
 
 function memoryInUse(): { readonly bytes: number; readonly residentBytes: number } {
   if (globalThis.gc === undefined) throw new Error('this trial needs --expose-gc')
-  // Twice: what the first frees may hold on to memory outside of the heap.
+  // Collect twice, because objects freed by the first collection may still hold off-heap memory.
   globalThis.gc()
   globalThis.gc()
   const { heapUsed, external, rss } = process.memoryUsage()

@@ -24,10 +24,10 @@ export interface RecoverResult {
   readonly entries: number
 }
 
-/** What live entries cost in memory: their payloads are on the disk. */
+/** The memory overhead of live entries, whose payloads are on disk. */
 export interface MemoryResult {
   readonly entries: number
-  /** Growth of the heap, and of memory outside of it that objects hold. */
+  /** Growth of the heap plus external memory. */
   readonly bytes: number
   /** Growth of the resident set size. */
   readonly residentBytes: number

@@ -31,7 +31,7 @@ export interface WriteCase {
 const rateShare = 0.5
 
 interface Measured extends LoadResult {
-  /** Syncs of the whole process for each operation; absent where they are not watched. */
+  /** Syncs of the whole process per operation. Absent if syncs are not counted. */
   readonly syncsPerOperation?: number
 }
 
@@ -94,7 +94,7 @@ const metrics: readonly Metric[] = [
   },
 ]
 
-/** What the cases of one load on one disk have in common: `256B-json/1ms-sync`. */
+/** Returns the common part of the case names for one workload on one disk, for example `256B-json/1ms-sync`. */
 export function shapeName({ entryBytes, kind }: Pick<Load, 'entryBytes' | 'kind'>, { suffix }: Disk): string {
   const size = entryBytes >= 1024 ? `${entryBytes / 1024}KiB` : `${entryBytes}B`
   return `${size}-${kind}${suffix}`
@@ -147,7 +147,7 @@ async function measureRounds(test: WriteCase, load: Load): Promise<ReadonlyMap<s
       const result = await side.load(directory, { ...load, seed: load.seed + round }, watch)
       rmSync(directory, { recursive: true })
       const syncs = watch?.count()
-      if (result.operations === 0) throw new Error(`${side.name} did nothing`)
+      if (result.operations === 0) throw new Error(`${side.name} completed no operations`)
       // One sync can cover at most one write of each writer.
       if (syncs !== undefined && syncs < result.operations / load.writers) {
         throw new Error(`${side.name}: only ${syncs} syncs were observed for ${result.operations} synced writes`)

@@ -11,13 +11,13 @@ export interface StrataClusterOptions {
   readonly build?: OtherBuild | undefined
   /** Environment of the stores. */
   readonly storeEnv?: Readonly<Record<string, string>>
-  /** Additional configuration, as TOML with its own tables. */
+  /** Additional configuration in TOML, including the table headers. */
   readonly config?: string
 }
 
 export interface StrataStore {
   readonly pid: number
-  /** Serves its configuration, among other things. */
+  /** Address of the HTTP status server, which serves `/config`. */
   readonly statusAddress: string
   readonly dataDirectory: string
 }
@@ -32,7 +32,7 @@ export async function startStrataCluster(
   storeCount: number,
   { build, storeEnv = {}, config: ownConfig = '' }: StrataClusterOptions = {},
 ): Promise<StrataCluster> {
-  // Elections as fast as etcd's, whose timeout is a second.
+  // Use a 100 ms tick, so that the election timeout matches etcd's one second.
   const config = `[raftstore]
 raft-base-tick-interval = "100ms"
 pd-heartbeat-tick-interval = "1s"
@@ -42,7 +42,7 @@ ${ownConfig}`
   const stop: ServerProcess['stop'] = async (signal) => {
     for (const process of processes.reverse()) await process.stop(signal)
   }
-  // Each has a file of its own, because a change of the configuration is written to it.
+  // Each process has its own config file, because online config changes are written back to it.
   const start = async (name: string, args: readonly string[], env = {}) => {
     const configPath = join(directory, `${name}.toml`)
     writeFileSync(configPath, config)

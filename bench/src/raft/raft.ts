@@ -14,7 +14,7 @@ const valueBytes = 1024
 const replicaCount = 3
 const callerCounts = [32, 256]
 
-/** The cost of replication, compared with etcd and with an unreplicated store. */
+/** Measures the cost of replication, compared with etcd and with an unreplicated store. */
 export const raftBench: Bench = {
   name: 'raft',
   summary: 'Writes to three replicas against a three-member etcd; one replica on Raft against none',
@@ -47,7 +47,7 @@ async function run(context: BenchContext): Promise<void> {
     const driver = await buildDriver(directory)
     await compare(context, driver, directory, { hasEtcd, build })
     report.note(
-      'Three servers of each side, and the driver, share the cores of this machine; only one side is driven at a time.',
+      'Three servers per system and the driver share the cores of this machine; only one system is under load at a time.',
     )
   } finally {
     rmSync(directory, { recursive: true, force: true })
@@ -55,7 +55,10 @@ async function run(context: BenchContext): Promise<void> {
   if (quick) report.note('Quick: the offered load for write-p99 is derived from a single short round.')
 }
 
-/** Alternates between the clusters on the same disk: first at maximum throughput, then at half of the slower one's. */
+/**
+ * Alternates between the clusters, which use the same disk: first at maximum throughput, then at half of the slowest
+ * cluster's throughput.
+ */
 async function compare(
   context: BenchContext,
   driver: Driver,
@@ -103,7 +106,7 @@ async function compare(
     const results = await runRounds(callerCounts.at(-1)!, offered)
     reportResults(context, 'write-p99', results, 'ms', 'lower', ({ p99Ms }) => p99Ms)
     report.note(
-      `write-p99 is at ${offered} writes per second, half of the slower side’s throughput, measured from each scheduled start.`,
+      `write-p99 is at ${offered} writes per second, half of the slowest system’s throughput, measured from each scheduled start.`,
     )
   } finally {
     for (const server of servers) await server.stop()

@@ -40,7 +40,10 @@ interface Side {
   close(): Promise<void>
 }
 
-/** The same region on the same disk, once behind Raft with its log in Raft Engine, once with each write synced by LevelDB itself. */
+/**
+ * Measures the overhead of Raft with a single replica. Compares writes through Raft and Raft Engine with synced writes
+ * directly to LevelDB, on the same disk.
+ */
 export async function measureOverhead({ report, quick, seed }: BenchContext): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-bench-single-'))
   const sides: Side[] = []

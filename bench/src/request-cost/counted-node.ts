@@ -1,16 +1,16 @@
-// A child process with a node that counts the cost of its requests. `request-cost.ts` starts it and controls it over
-// IPC.
+// A child process that runs a node and counts the function calls and promises of its requests. `request-cost.ts`
+// starts it and controls it over IPC.
 import { createHook } from 'node:async_hooks'
 import { Session } from 'node:inspector/promises'
 import { sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { StorageNode } from '@stratakv/server'
 
-/** Everything that the node has done since the count began. */
+/** The counters accumulated since the `begin` message. */
 export interface Counts {
-  /** Calls of functions of this repository. Those of Node and of other packages are excluded. */
+  /** Number of calls to functions in this repository, excluding Node built-ins and dependencies. */
   readonly callCount: number
-  /** Files of this repository with such a function, and how many calls each had. */
+  /** The call count of each file in this repository that was executed. */
   readonly files: readonly (readonly [path: string, callCount: number])[]
   /** Promises created by any code. */
   readonly promiseCount: number
@@ -18,7 +18,7 @@ export interface Counts {
 
 const repository = fileURLToPath(new URL('../../../', import.meta.url))
 const dependencies = `${sep}node_modules${sep}`
-/** The hook below is called for each promise. */
+/** Excluded from the counts, because the promise hook in this file runs for every promise. */
 const thisFile = fileURLToPath(import.meta.url)
 
 const session = new Session()

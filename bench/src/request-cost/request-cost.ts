@@ -13,7 +13,7 @@ const valueBytes = 1024
 const keyCount = 100
 const callerCounts = [1, 32]
 
-/** How much code a request executes in the node. Unlike time, this hardly depends on the machine. */
+/** Measures how much code a request executes in the node. Unlike time, this is nearly independent of the machine. */
 export const requestCostBench: Bench = {
   name: 'request-cost',
   summary: 'function calls, files and promises of one request in the node',
@@ -41,7 +41,7 @@ async function run({ report, quick }: BenchContext): Promise<void> {
           await drive(request, callerCount, requestCount)
           node.send('end')
           const counts = await nextMessage<Counts>(node)
-          // Ticks and heartbeats call a few functions too. A file counts when most requests execute it.
+          // Ticks and heartbeats also call a few functions, so count a file only if most requests execute it.
           const passed = counts.files.filter(([, callCount]) => callCount >= requestCount / callerCount / 2)
           const measured = [
             ['calls', counts.callCount / requestCount],
@@ -61,7 +61,7 @@ async function run({ report, quick }: BenchContext): Promise<void> {
     } finally {
       await client.close()
     }
-    report.note('Functions and files of this repository. Promises of all code, in the node alone.')
+    report.note('Function calls and files cover this repository only. Promises cover all code in the node process.')
   } finally {
     node.send('stop')
     await once(node, 'exit')
@@ -80,7 +80,7 @@ async function requestsOf({ raw, txn, snapshot }: Client): Promise<Readonly<Reco
   await txn((writes) => {
     for (const key of txnKeys) writes.put(key, value)
   })
-  // One timestamp for all reads, because PD in the same process would be counted as well.
+  // Use one timestamp for all reads, because TSO requests to the embedded PD would also be counted.
   const reads = await snapshot()
   return {
     'raw-put': (index) => raw.put(keys[index % keyCount]!, value),

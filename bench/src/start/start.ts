@@ -9,7 +9,7 @@ import { hasCommand } from '../kv/process.ts'
 import type { Trial } from './trial.ts'
 import { commandPath, etcdTrial, firstNodeTrial, playgroundTrial, warmNodeTrial } from './trials.ts'
 
-/** Start-up and shutdown time: how long a test waits for its own store. */
+/** Measures startup and shutdown time, which a test that starts its own store has to wait for. */
 export const startBench: Bench = {
   name: 'start',
   summary:
@@ -18,7 +18,7 @@ export const startBench: Bench = {
   run,
 }
 
-/** What is compared with etcd, in the order in which the report shows them. */
+/** The cases that are compared with etcd, in report order. */
 const cases = {
   'in-process': 'a node in a process that has already run other nodes',
   'in-process-first': 'the first node of a fresh process; loading the packages is not counted',
@@ -34,7 +34,7 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
   report.begin({
     operation: 'start, one put and one get over a new gRPC connection, stop, until it has exited',
     rounds: roundCount,
-    statistic: 'median of rounds, all sides once per round in random order',
+    statistic: 'median of rounds, all variants once per round in random order',
     stratakv: 'in memory; the client queries PD for the region and the store first',
     etcd: `a process, one member, an empty directory ${root === tmpdir() ? 'on disk' : 'in memory (tmpfs)'}`,
   })
@@ -108,7 +108,9 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
   }
 }
 
-/** A directory in memory where there is one: the node keeps nothing on disk, so etcd should not wait for one either. */
+/**
+ * Returns a tmpfs directory if available. The node runs in memory, so etcd should not have to wait for a disk either.
+ */
 function memoryDirectory(): string {
   try {
     accessSync('/dev/shm', constants.W_OK)

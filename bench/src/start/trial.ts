@@ -1,7 +1,7 @@
-/** One start, first request and stop. Milliseconds. */
+/** The timings of one cycle of startup, first request and shutdown, in milliseconds. */
 export interface Trial {
   /** From the start until one put and one get have completed. */
   readonly respondedMs: number
-  /** From then until it has stopped. */
+  /** From the first responses until shutdown has completed. */
   readonly stoppedMs: number
 }

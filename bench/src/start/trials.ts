@@ -9,11 +9,11 @@ import { runNodeTrial } from './node-trial.ts'
 import type { Trial } from './trial.ts'
 
 const clock = systemClock()
-/** The built command of this commit. */
+/** Path of the `stratakv` executable built from this commit. */
 export const commandPath = fileURLToPath(new URL('../../../packages/stratakv/dist/main.js', import.meta.url))
 const firstTrialPath = fileURLToPath(new URL('./first-node-trial.js', import.meta.url))
 
-/** Runs a node in this process, which has already run others. */
+/** Runs a trial in this process, which earlier trials have warmed up. */
 export async function warmNodeTrial(): Promise<Trial> {
   return runNodeTrial(clock)
 }
@@ -24,7 +24,7 @@ export interface NodeTrial extends Trial {
   readonly loadedMs: number
 }
 
-/** Runs the first node of a process that has only loaded the packages, as the first test of a file does. */
+/** Runs a trial in a fresh process that has only loaded the packages, like the first test in a test file. */
 export async function firstNodeTrial(): Promise<NodeTrial> {
   return JSON.parse(await runCommand(process.execPath, [firstTrialPath], '.')) as NodeTrial
 }

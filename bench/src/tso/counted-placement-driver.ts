@@ -6,7 +6,7 @@ import { openPlacementDriver } from '@stratakv/pd-scheduler'
 import { pdServices } from '@stratakv/pd-scheduler/service'
 import { countingFileSystem } from '@stratakv/testkit'
 
-/** What the process has used since it started. */
+/** The resource usage of the process since it started. */
 export interface Usage {
   /** User and system time of all threads. */
   readonly cpuSeconds: number

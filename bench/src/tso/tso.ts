@@ -12,7 +12,10 @@ import { nextMessage } from '../child-message.ts'
 import type { Usage } from './counted-placement-driver.ts'
 
 const callerCount = 1000
-/** Each client has a connection of its own and combines its callers into requests. The more clients, the smaller the requests. */
+/**
+ * Numbers of clients to test. Each client has its own connection and batches its callers' requests, so more clients
+ * mean smaller batches.
+ */
 const clientCounts = [1, 10]
 
 /**
@@ -31,7 +34,7 @@ interface Round {
   /** Timestamps allocated per second of PD's CPU time. */
   readonly perCpuSecond: number
   readonly durableWritesPerMinute: number
-  /** Time until a caller had its timestamp, ms. */
+  /** Latency of obtaining one timestamp. */
   readonly p50Ms: number
   readonly p99Ms: number
 }
@@ -45,7 +48,7 @@ async function run({ report, quick }: BenchContext): Promise<void> {
     rounds: roundCount,
     roundMs,
     statistic: 'median of rounds',
-    placementDriver: 'one member, a process of its own, a directory on disk',
+    placementDriver: 'one member, in a separate process, with its data on disk',
   })
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-tso-'))
   const placementDriver = fork(fileURLToPath(new URL('./counted-placement-driver.js', import.meta.url)), [directory])

@@ -1,7 +1,7 @@
 // Runs the workloads of go-ycsb against a cluster: ycsb load|run NAME=VALUE..., with the properties that go-ycsb knows.
 //
-// The command that comes with go-ycsb can do the same. It contains the clients of twenty databases, which take longer to compile than all
-// other Go programs here together.
+// go-ycsb's own command would also work, but it links the clients of twenty databases, which take longer to compile
+// than all other Go programs here together.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// Package bank moves money between contended accounts with pessimistic transactions, while the leader of the accounts
-// changes all the time. Nothing may be lost, and every snapshot must contain all the money.
+// Package bank transfers money between contended accounts with pessimistic transactions, while the region leader is
+// transferred repeatedly. No update may be lost, and the total balance must be the same in every snapshot.
 package bank
 
 import (
@@ -24,14 +24,14 @@ import (
 
 const (
 	accountCount   = 64
-	tellerCount    = 16
+	workerCount    = 16
 	openingBalance = 1000
 	total          = accountCount * openingBalance
-	// hotShare of the transfers take part of the money from one of the first hotCount accounts.
-	hotShare = 0.5
-	hotCount = 4
-	// transferEvery is the time between two changes of the leader.
-	transferEvery = time.Second
+	// hotFraction of the transfers involve one of the first hotCount accounts.
+	hotFraction = 0.5
+	hotCount    = 4
+	// leaderTransferInterval is the time between two leader transfers.
+	leaderTransferInterval = time.Second
 )
 
 // account is what a key holds: the balance, and how many transfers have changed it.
@@ -52,56 +52,56 @@ type bank struct {
 	client *txnkv.Client
 	rev    revision.Revision
 
-	moved        atomic.Int64
-	undetermined atomic.Int64
-	deadlocks    atomic.Int64
-	aborted      atomic.Int64
-	audits       atomic.Int64
-	handovers    atomic.Int64
+	moved           atomic.Int64
+	undetermined    atomic.Int64
+	deadlocks       atomic.Int64
+	aborted         atomic.Int64
+	audits          atomic.Int64
+	leaderTransfers atomic.Int64
 }
 
 func key(i int) []byte { return fmt.Appendf(nil, "bank/%04d", i) }
 
-// Run keeps the bank open for so many seconds.
+// Run runs the workload for the given number of seconds.
 func Run(pd string, seconds int, seed int64, rev revision.Revision) int {
-	var list check.List
+	var runner check.Runner
 	client, err := txnkv.NewClient([]string{pd})
-	list.Run("connect", func(context.Context) error { return err })
+	runner.Run("connect", func(context.Context) error { return err })
 	if err != nil {
-		return list.ExitCode()
+		return runner.ExitCode()
 	}
 	defer client.Close()
 	b := &bank{client: client, rev: rev}
-	open := time.Duration(seconds) * time.Second
-	list.RunFor("bank-while-leaders-change", open+check.Timeout, func(ctx context.Context) error {
-		return b.run(ctx, leaders.Driver(pd), open, seed)
+	duration := time.Duration(seconds) * time.Second
+	runner.RunFor("bank-while-leaders-change", duration+check.Timeout, func(ctx context.Context) error {
+		return b.run(ctx, leaders.PDClient(pd), duration, seed)
 	})
-	fmt.Printf("note bank: %d transfers, %d deadlocks, %d aborted, %d without a known outcome, %d audits, %d changes of the leader\n",
-		b.moved.Load(), b.deadlocks.Load(), b.aborted.Load(), b.undetermined.Load(), b.audits.Load(), b.handovers.Load())
-	return list.ExitCode()
+	fmt.Printf("note bank: %d transfers, %d deadlocks, %d aborted, %d without a known outcome, %d audits, %d leader transfers\n",
+		b.moved.Load(), b.deadlocks.Load(), b.aborted.Load(), b.undetermined.Load(), b.audits.Load(), b.leaderTransfers.Load())
+	return runner.ExitCode()
 }
 
-func (b *bank) run(ctx context.Context, driver leaders.Driver, open time.Duration, seed int64) error {
-	if err := b.openAccounts(ctx); err != nil {
+func (b *bank) run(ctx context.Context, pdClient leaders.PDClient, duration time.Duration, seed int64) error {
+	if err := b.createAccounts(ctx); err != nil {
 		return err
 	}
 	// Stops all workers when time is up or one has failed.
-	closing, closeBank := context.WithTimeout(ctx, open)
-	defer closeBank()
+	running, stop := context.WithTimeout(ctx, duration)
+	defer stop()
 	var group sync.WaitGroup
-	failures := make(chan error, tellerCount+2)
+	failures := make(chan error, workerCount+2)
 	work := func(step func() error) {
 		group.Go(func() {
-			for closing.Err() == nil {
+			for running.Err() == nil {
 				if err := step(); err != nil {
 					failures <- err
-					closeBank()
+					stop()
 				}
 			}
 		})
 	}
-	for teller := range tellerCount {
-		rng := rand.New(rand.NewSource(seed*1000 + int64(teller)))
+	for workerIndex := range workerCount {
+		rng := rand.New(rand.NewSource(seed*1000 + int64(workerIndex)))
 		work(func() error { return b.transfer(ctx, rng) })
 	}
 	work(func() error {
@@ -111,12 +111,12 @@ func (b *bank) run(ctx context.Context, driver leaders.Driver, open time.Duratio
 	})
 	work(func() error {
 		select {
-		case <-closing.Done():
+		case <-running.Done():
 			return nil
-		case <-time.After(transferEvery):
+		case <-time.After(leaderTransferInterval):
 		}
-		b.handovers.Add(1)
-		return driver.Transfer(ctx)
+		b.leaderTransfers.Add(1)
+		return pdClient.Transfer(ctx)
 	})
 	group.Wait()
 	close(failures)
@@ -127,9 +127,9 @@ func (b *bank) run(ctx context.Context, driver leaders.Driver, open time.Duratio
 	if err != nil {
 		return err
 	}
-	moved, most := b.moved.Load(), b.moved.Load()+b.undetermined.Load()
-	if changes < 2*moved || changes > 2*most {
-		return fmt.Errorf("accounts were changed %d times: want twice the number of transfers, %d to %d", changes, moved, most)
+	moved, maxMoved := b.moved.Load(), b.moved.Load()+b.undetermined.Load()
+	if changes < 2*moved || changes > 2*maxMoved {
+		return fmt.Errorf("accounts were changed %d times: want twice the number of transfers, %d to %d", changes, moved, maxMoved)
 	}
 	if moved == 0 {
 		return errors.New("no money was moved")
@@ -137,7 +137,7 @@ func (b *bank) run(ctx context.Context, driver leaders.Driver, open time.Duratio
 	return nil
 }
 
-func (b *bank) openAccounts(ctx context.Context) error {
+func (b *bank) createAccounts(ctx context.Context) error {
 	txn, err := b.client.Begin()
 	if err != nil {
 		return err
@@ -153,7 +153,7 @@ func (b *bank) openAccounts(ctx context.Context) error {
 // transfer moves money once, or aborts on a conflict.
 func (b *bank) transfer(ctx context.Context, rng *rand.Rand) error {
 	from := rng.Intn(accountCount)
-	if rng.Float64() < hotShare {
+	if rng.Float64() < hotFraction {
 		from = rng.Intn(hotCount)
 	}
 	to := (from + 1 + rng.Intn(accountCount-1)) % accountCount
@@ -168,7 +168,7 @@ func (b *bank) transfer(ctx context.Context, rng *rand.Rand) error {
 	txn.SetEnableAsyncCommit(mode == 1)
 	txn.SetEnable1PC(mode == 2)
 	amount := int64(rng.Intn(100))
-	// Locked in the order of the transfer, not of the keys, so that deadlocks happen.
+	// Locked in the order of the transfer, not of the keys, to provoke deadlocks.
 	for _, step := range []struct {
 		key    []byte
 		change int64
@@ -188,7 +188,7 @@ func (b *bank) transfer(ctx context.Context, rng *rand.Rand) error {
 	case tikverr.IsErrorUndetermined(err):
 		b.undetermined.Add(1)
 	default:
-		// A lock may get lost when the leader changes, and another transaction may then have been faster.
+		// An in-memory lock may be lost in a leader change, and another transaction may then write the key first.
 		b.aborted.Add(1)
 		fmt.Printf("note bank: a commit failed: %.200v\n", err)
 	}
@@ -200,14 +200,14 @@ func (b *bank) add(ctx context.Context, txn *transaction.KVTxn, name []byte, cha
 	if err != nil {
 		return err
 	}
-	held, err := decode(values[string(name)])
+	stored, err := decode(values[string(name)])
 	if err != nil {
 		return err
 	}
-	return txn.Set(name, account{held.balance + change, held.changes + 1}.encode())
+	return txn.Set(name, account{stored.balance + change, stored.changes + 1}.encode())
 }
 
-// audit counts the money at one timestamp, and returns how often accounts were changed until then.
+// audit checks the total balance in one snapshot, and returns the total number of account updates.
 func (b *bank) audit(ctx context.Context) (changes int64, err error) {
 	txn, err := b.client.Begin()
 	if err != nil {
@@ -224,12 +224,12 @@ func (b *bank) audit(ctx context.Context) (changes int64, err error) {
 	}
 	var sum int64
 	for _, name := range keys {
-		held, err := decode(found[string(name)])
+		stored, err := decode(found[string(name)])
 		if err != nil {
 			return 0, err
 		}
-		sum += held.balance
-		changes += held.changes
+		sum += stored.balance
+		changes += stored.changes
 	}
-	return changes, check.Equal(fmt.Sprintf("the money at %d", txn.StartTS()), total, sum)
+	return changes, check.Equal(fmt.Sprintf("total balance at %d", txn.StartTS()), total, sum)
 }

@@ -14,28 +14,28 @@ import (
 	"time"
 )
 
-// Timeout bounds one check. Far above what any of them needs: it only turns a hang into a failure.
+// Timeout limits the duration of one check. It is far above what any check needs, and only turns a hang into a failure.
 const Timeout = 90 * time.Second
 
-// Skipped is returned by a check of an optional feature that the server declines. The required fallback has been
-// checked by then.
+// Skipped is returned by a check of an optional feature that the server does not support, after the required fallback
+// has been verified.
 type Skipped struct{ Reason string }
 
 func (s Skipped) Error() string { return s.Reason }
 
-// List counts the outcomes of one program.
-type List struct {
+// Runner runs the checks of one program and counts their outcomes.
+type Runner struct {
 	failed int
 	passed int
 }
 
-// Run calls body with a context that ends after Timeout. A panic is a failure, not the end of the program.
-func (l *List) Run(name string, body func(ctx context.Context) error) {
+// Run calls body with a context that expires after Timeout. A panic fails the check but does not end the program.
+func (l *Runner) Run(name string, body func(ctx context.Context) error) {
 	l.RunFor(name, Timeout, body)
 }
 
-// RunFor is Run with another limit, for a check that is long on purpose.
-func (l *List) RunFor(name string, timeout time.Duration, body func(ctx context.Context) error) {
+// RunFor is like Run with a custom timeout, for long-running checks.
+func (l *Runner) RunFor(name string, timeout time.Duration, body func(ctx context.Context) error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	ended := make(chan error, 1)
@@ -69,7 +69,7 @@ func (l *List) RunFor(name string, timeout time.Duration, body func(ctx context.
 }
 
 // ExitCode is 0 when at least one check ran and none failed.
-func (l *List) ExitCode() int {
+func (l *Runner) ExitCode() int {
 	if l.failed > 0 || l.passed == 0 {
 		return 1
 	}

@@ -8,12 +8,12 @@ import (
 // Bytes compares contents; a nil and an empty slice are the same contents.
 func Bytes(what string, want, got []byte) error {
 	if !bytes.Equal(want, got) {
-		return fmt.Errorf("%s: want %s, got %s", what, shortened(want), shortened(got))
+		return fmt.Errorf("%s: want %s, got %s", what, truncate(want), truncate(got))
 	}
 	return nil
 }
 
-// Equal compares two values of one kind.
+// Equal compares two values of the same type.
 func Equal[T comparable](what string, want, got T) error {
 	if want != got {
 		return fmt.Errorf("%s: want %v, got %v", what, want, got)
@@ -44,7 +44,7 @@ func First(errs ...error) error {
 	return nil
 }
 
-func shortened(b []byte) string {
+func truncate(b []byte) string {
 	if len(b) > 64 {
 		return fmt.Sprintf("%q... (%d bytes)", b[:64], len(b))
 	}

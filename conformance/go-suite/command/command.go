@@ -34,7 +34,7 @@ const usage = `usage: PROGRAM COMMAND --pd HOST:PORT [flags]
   journal-check    find every acknowledged write
   migration-load   read and write while a cluster migrates to API V2, controlled by standard input`
 
-// Main ends the process.
+// Main runs the command in os.Args and exits.
 func Main(rev revision.Revision) {
 	if len(os.Args) < 2 {
 		fmt.Fprintln(os.Stderr, usage)
@@ -43,24 +43,24 @@ func Main(rev revision.Revision) {
 	flags := flag.NewFlagSet(os.Args[1], flag.ExitOnError)
 	pd := flags.String("pd", "127.0.0.1:2379", "address of PD")
 	version := flags.String("api", "v1", "the server's API version: v1, v1ttl or v2; for raw, txn, pessimistic and verify")
-	keyspace := flags.String("keyspace", "", "of an application in V2; by default DEFAULT")
+	keyspace := flags.String("keyspace", "", "keyspace name in API V2 (default DEFAULT)")
 	mode := flags.String("mode", "raw", "raw or txn; for counters-worker, how to increment")
-	seconds := flags.Int("seconds", 5, "how long each increment mode lasts, or the bank is open")
+	seconds := flags.Int("seconds", 5, "how long each increment mode lasts, or how long the bank workload runs")
 	seed := flags.Int64("seed", 1, "seed for a worker's random choices")
 	worker := flags.String("other-worker", "", "the second process of counters; by default this program again")
 	journalPath := flags.String("journal", "", "the file of acknowledged writes")
 	callers := flags.Int("callers", 16, "number of concurrent writers")
-	opsPerSecond := flags.Int("ops-per-second", 1000, "requests of migration-load")
+	opsPerSecond := flags.Int("ops-per-second", 1000, "request rate of migration-load")
 	var shape ycsbtable.Shape
 	flags.StringVar(&shape.Table, "table", "usertable", "go-ycsb's table")
 	flags.IntVar(&shape.RecordCount, "records", 1000, "how many records were loaded")
 	flags.IntVar(&shape.FieldCount, "fields", 10, "fields in a record")
 	flags.IntVar(&shape.FieldBytes, "field-bytes", 100, "length of each field")
-	quietly := flags.Bool("quiet", true, "do not show the client's own log")
+	quiet := flags.Bool("quiet", true, "do not show the client's own log")
 	if err := flags.Parse(os.Args[2:]); err != nil {
 		os.Exit(2)
 	}
-	if *quietly {
+	if *quiet {
 		log.ReplaceGlobals(zap.NewNop(), &log.ZapProperties{})
 	}
 

@@ -31,27 +31,27 @@ type Options struct {
 
 // outcome is what one worker process reports.
 type outcome struct {
-	// acknowledged and undetermined count bumps of single counters: the sum must lie between
+	// acknowledged and undetermined count increments of individual counters. The sum of all counters must be between
 	// acknowledged and acknowledged + undetermined.
 	acknowledged, undetermined, conflicts int64
 }
 
 // Run checks each mode.
 func Run(options Options, rev revision.Revision) int {
-	var list check.List
+	var runner check.Runner
 	for _, mode := range Modes {
-		list.Run(mode, func(ctx context.Context) error { return runMode(ctx, mode, options, rev) })
+		runner.Run(mode, func(ctx context.Context) error { return runMode(ctx, mode, options, rev) })
 	}
-	return list.ExitCode()
+	return runner.ExitCode()
 }
 
 func runMode(ctx context.Context, mode string, options Options, rev revision.Revision) error {
-	bumper, err := open(options.PD, mode, rev)
+	incrementer, err := open(options.PD, mode, rev)
 	if err != nil {
 		return err
 	}
-	defer bumper.close()
-	if err := bumper.reset(ctx); err != nil {
+	defer incrementer.close()
+	if err := incrementer.reset(ctx); err != nil {
 		return err
 	}
 	outcomes := make(chan outcome, len(options.Workers))
@@ -70,20 +70,20 @@ func runMode(ctx context.Context, mode string, options Options, rev revision.Rev
 		}
 		got := <-outcomes
 		if got.acknowledged == 0 {
-			return fmt.Errorf("a worker had no bump acknowledged")
+			return fmt.Errorf("a worker had no increment acknowledged")
 		}
 		total.acknowledged += got.acknowledged
 		total.undetermined += got.undetermined
 		total.conflicts += got.conflicts
 	}
-	sum, err := bumper.sum(ctx)
+	sum, err := incrementer.sum(ctx)
 	if err != nil {
 		return err
 	}
-	fmt.Printf("note %s: %d bumps acknowledged, %d undetermined, %d conflicts, %d stored\n",
+	fmt.Printf("note %s: %d increments acknowledged, %d undetermined, %d conflicts, %d stored\n",
 		mode, total.acknowledged, total.undetermined, total.conflicts, sum)
 	if sum < total.acknowledged || sum > total.acknowledged+total.undetermined {
-		return fmt.Errorf("%d bumps acknowledged and %d undetermined, but the counters hold %d",
+		return fmt.Errorf("%d increments acknowledged and %d undetermined, but the counters hold %d",
 			total.acknowledged, total.undetermined, sum)
 	}
 	return nil
@@ -108,14 +108,14 @@ func runWorker(ctx context.Context, program, mode string, options Options, index
 	return got, fmt.Errorf("worker %d reported nothing: %s", index, printed)
 }
 
-// Work is what a worker process does: bump for a while, then report.
+// Work runs a worker process: it increments counters for the given time, then prints its counts.
 func Work(pd, mode string, seconds int, seed int64, rev revision.Revision) error {
-	bumper, err := open(pd, mode, rev)
+	incrementer, err := open(pd, mode, rev)
 	if err != nil {
 		return err
 	}
-	defer bumper.close()
-	got, err := bumper.bumpUntil(time.Now().Add(time.Duration(seconds)*time.Second), seed)
+	defer incrementer.close()
+	got, err := incrementer.incrementUntil(time.Now().Add(time.Duration(seconds)*time.Second), seed)
 	if err != nil {
 		return err
 	}

@@ -7,11 +7,12 @@ import (
 	"stratakv/conformance/go-suite/check"
 )
 
-// Check reads everything back. Writes that were never acknowledged may be there or not, but never corrupted.
+// Check verifies the journal against the cluster. Unacknowledged writes may or may not be present, but must not be
+// corrupted.
 func Check(pd, mode, path string) int {
-	var list check.List
-	list.Run("acknowledged-writes", func(ctx context.Context) error { return checkAll(ctx, pd, mode, path) })
-	return list.ExitCode()
+	var runner check.Runner
+	runner.Run("acknowledged-writes", func(ctx context.Context) error { return checkAll(ctx, pd, mode, path) })
+	return runner.ExitCode()
 }
 
 func checkAll(ctx context.Context, pd, mode, path string) error {
@@ -30,11 +31,11 @@ func checkAll(ctx context.Context, pd, mode, path string) error {
 	return compare(ctx, target, acknowledged)
 }
 
-// compare empties acknowledged on the way: what is left at the end was lost.
+// compare removes each key that it finds from acknowledged. The keys that remain were lost.
 func compare(ctx context.Context, target store, acknowledged map[string]int) error {
 	total, found, unacknowledged := len(acknowledged), 0, 0
 	visit := func(key string, value []byte) error {
-		number, err := numberOf(key, value)
+		number, err := parseNumber(key, value)
 		if err != nil {
 			return err
 		}

@@ -15,12 +15,12 @@ import (
 const (
 	// uniquePrefix keys are written once.
 	uniquePrefix = "journal/unique/"
-	// latestPrefix keys are overwritten with growing numbers: going back to an older one would be a lost update.
+	// latestPrefix keys are overwritten with increasing numbers, so an older number indicates a lost update.
 	latestPrefix = "journal/latest/"
 )
 
 // contentOf derives a key's value from the key and a number, so that any value read back can be verified. The length
-// varies around the boundary of 255 bytes, where values change their place on disk.
+// varies around 255 bytes, above which a value is stored in the default CF instead of the write CF.
 //
 // Writers in other languages (rust-suite, java-suite) produce the same bytes: FNV-1a of "KEY NUMBER" seeds a splitmix64
 // generator; its first output decides the length of the filler, and the top byte of each further one is a byte of it.
@@ -46,8 +46,8 @@ func (s *splitmix) next() uint64 {
 	return mixed ^ mixed>>31
 }
 
-// numberOf takes the number out of a value and checks the rest of it.
-func numberOf(key string, content []byte) (int, error) {
+// parseNumber extracts the number from a value and verifies the rest of the value.
+func parseNumber(key string, content []byte) (int, error) {
 	head, _, found := strings.Cut(string(content[:min(len(content), 24)]), " ")
 	number, err := strconv.Atoi(head)
 	if !found || err != nil {

@@ -10,19 +10,19 @@ import (
 	"testing"
 )
 
-func TestAValueTellsItsNumberAndAnyCorruption(t *testing.T) {
+func TestParseNumberDetectsCorruption(t *testing.T) {
 	content := contentOf("k", 17)
-	if number, err := numberOf("k", content); err != nil || number != 17 {
+	if number, err := parseNumber("k", content); err != nil || number != 17 {
 		t.Fatalf("got %d, %v", number, err)
 	}
 	corrupted := bytes.Clone(content)
 	corrupted[len(corrupted)-1] ^= 1
 	for name, bad := range map[string][]byte{"corrupted": corrupted, "cut": content[:len(content)-1], "empty": nil} {
-		if _, err := numberOf("k", bad); err == nil {
+		if _, err := parseNumber("k", bad); err == nil {
 			t.Errorf("%s: not noticed", name)
 		}
 	}
-	if _, err := numberOf("other", content); err == nil {
+	if _, err := parseNumber("other", content); err == nil {
 		t.Error("another key's value was not noticed")
 	}
 }
@@ -48,13 +48,13 @@ func TestTheJournalKeepsTheLargestNumberOfEachKey(t *testing.T) {
 	}
 }
 
-func TestAnEndIsAfterEveryKeyOfItsPrefix(t *testing.T) {
+func TestEndOfFollowsAllKeysWithPrefix(t *testing.T) {
 	if end := string(endOf("a/")); end <= "a/\xff" || !slices.IsSorted([]string{"a/", "a/\xff", end}) {
 		t.Fatalf("got %q", end)
 	}
 }
 
-// memory is a store that can lose things.
+// memory is an in-memory store that tests can tamper with.
 type memory map[string][]byte
 
 func (m memory) put(_ context.Context, key string, value []byte) error {
@@ -75,12 +75,12 @@ func (m memory) each(_ context.Context, prefix string, visit func(string, []byte
 
 func (m memory) close() {}
 
-func TestACheckerNoticesWhatIsLostOldOrCorrupted(t *testing.T) {
+func TestCompareDetectsLostStaleAndCorruptedValues(t *testing.T) {
 	unique, latest := uniquePrefix+"000/1", latestPrefix+"000/0"
 	for _, each := range []struct {
-		name  string
-		spoil func(memory)
-		want  string
+		name   string
+		tamper func(memory)
+		want   string
 	}{
 		{"all there", func(memory) {}, ""},
 		{"an unacknowledged write besides", func(m memory) { m[uniquePrefix+"9"] = contentOf(uniquePrefix+"9", 3) }, ""},
@@ -90,7 +90,7 @@ func TestACheckerNoticesWhatIsLostOldOrCorrupted(t *testing.T) {
 		{"another key's value", func(m memory) { m[unique] = contentOf(latest, 1) }, "wrong contents"},
 	} {
 		held := memory{unique: contentOf(unique, 1), latest: contentOf(latest, 8)}
-		each.spoil(held)
+		each.tamper(held)
 		err := compare(context.Background(), held, map[string]int{unique: 1, latest: 8})
 		if each.want == "" && err != nil {
 			t.Errorf("%s: %v", each.name, err)

@@ -9,7 +9,7 @@ import (
 	"github.com/tikv/client-go/v2/txnkv"
 )
 
-// store is the little that writer and checker need of either API.
+// store is the subset of the raw and transactional APIs that the writer and the checker need.
 type store interface {
 	put(ctx context.Context, key string, value []byte) error
 	// each calls visit for every key with the prefix, in order.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 )
 
-// overwriteEvery is how often a caller writes its own key again instead of a new one.
+// Every overwriteEvery-th write of a caller overwrites an existing key instead of creating a new key.
 const overwriteEvery = 4
 
 // Write writes with the given number of callers until SIGTERM or SIGINT, and journals what was acknowledged.
@@ -29,27 +29,27 @@ func Write(pd, mode, path string, callers int) error {
 	defer journal.file.Close()
 	var failures atomic.Int64
 	var group sync.WaitGroup
-	broken := make(chan error, callers)
+	journalErrors := make(chan error, callers)
 	for caller := range callers {
 		group.Go(func() {
-			if err := writeAs(ctx, caller, target, journal, &failures); err != nil {
-				broken <- err
+			if err := runCaller(ctx, caller, target, journal, &failures); err != nil {
+				journalErrors <- err
 				cancel()
 			}
 		})
 	}
 	group.Wait()
-	close(broken)
-	if err := <-broken; err != nil {
+	close(journalErrors)
+	if err := <-journalErrors; err != nil {
 		return err
 	}
 	fmt.Printf("note writer: %d writes acknowledged, %d failed\n", journal.count, failures.Load())
 	return nil
 }
 
-// writeAs ends with an error only when the journal itself fails; a failed write is what this is about.
-func writeAs(ctx context.Context, caller int, target store, journal *acknowledgements, failures *atomic.Int64) error {
-	// After a failure the outcome of that write is unknown: it may even arrive late. So its key is left alone.
+// runCaller returns an error only if writing the journal fails. Failed writes to the cluster are expected.
+func runCaller(ctx context.Context, caller int, target store, journal *acknowledgements, failures *atomic.Int64) error {
+	// A failed write has an unknown outcome and may still be applied later, so its key is never written again.
 	latest := 0
 	for number := 1; ctx.Err() == nil; number++ {
 		key := fmt.Sprintf("%s%03d/%08d", uniquePrefix, caller, number)

@@ -1,4 +1,4 @@
-// Package leaders moves leaders through the HTTP API of PD, as pd-ctl does.
+// Package leaders transfers region leaders through PD's HTTP API, as pd-ctl does.
 package leaders
 
 import (
@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-const poll = 20 * time.Millisecond
+const pollInterval = 20 * time.Millisecond
 
-// Driver is PD at an address such as 127.0.0.1:2379.
-type Driver string
+// PDClient is an HTTP client for the PD at an address such as 127.0.0.1:2379.
+type PDClient string
 
 type peer struct {
 	StoreID uint64 `json:"store_id"`
@@ -27,13 +27,13 @@ type region struct {
 }
 
 // Leader returns the store that leads the first region, as last reported to PD.
-func (d Driver) Leader(ctx context.Context) (uint64, error) {
+func (d PDClient) Leader(ctx context.Context) (uint64, error) {
 	first, err := d.firstRegion(ctx)
 	return first.Leader.StoreID, err
 }
 
-// Transfer makes the next store of the first region its leader, and returns when PD has seen the change.
-func (d Driver) Transfer(ctx context.Context) error {
+// Transfer transfers the leader of the first region to its next peer, and waits until PD has seen the change.
+func (d PDClient) Transfer(ctx context.Context) error {
 	first, err := d.firstRegion(ctx)
 	if err != nil {
 		return err
@@ -44,22 +44,22 @@ func (d Driver) Transfer(ctx context.Context) error {
 			target = first.Peers[(at+1)%len(first.Peers)].StoreID
 		}
 	}
-	order, err := json.Marshal(map[string]any{"name": "transfer-leader", "region_id": first.ID, "to_store_id": target})
+	operator, err := json.Marshal(map[string]any{"name": "transfer-leader", "region_id": first.ID, "to_store_id": target})
 	if err != nil {
 		return err
 	}
-	if _, err := d.request(ctx, http.MethodPost, "operators", order); err != nil {
+	if _, err := d.request(ctx, http.MethodPost, "operators", operator); err != nil {
 		return err
 	}
 	return d.wait(ctx, func(leader uint64) bool { return leader == target })
 }
 
-// WaitForAnother returns when another store than this one leads the first region.
-func (d Driver) WaitForAnother(ctx context.Context, store uint64) error {
+// WaitForLeaderChange waits until a store other than the given one leads the first region.
+func (d PDClient) WaitForLeaderChange(ctx context.Context, store uint64) error {
 	return d.wait(ctx, func(leader uint64) bool { return leader != 0 && leader != store })
 }
 
-func (d Driver) wait(ctx context.Context, isExpected func(leader uint64) bool) error {
+func (d PDClient) wait(ctx context.Context, isExpected func(leader uint64) bool) error {
 	for {
 		leader, err := d.Leader(ctx)
 		if err != nil || isExpected(leader) {
@@ -68,12 +68,12 @@ func (d Driver) wait(ctx context.Context, isExpected func(leader uint64) bool) e
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("store %d is still the leader: %w", leader, ctx.Err())
-		case <-time.After(poll):
+		case <-time.After(pollInterval):
 		}
 	}
 }
 
-func (d Driver) firstRegion(ctx context.Context) (region, error) {
+func (d PDClient) firstRegion(ctx context.Context) (region, error) {
 	resp, err := d.request(ctx, http.MethodGet, "regions", nil)
 	if err != nil {
 		return region{}, err
@@ -90,7 +90,7 @@ func (d Driver) firstRegion(ctx context.Context) (region, error) {
 	return all.Regions[0], nil
 }
 
-func (d Driver) request(ctx context.Context, method, path string, body []byte) ([]byte, error) {
+func (d PDClient) request(ctx context.Context, method, path string, body []byte) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, method, fmt.Sprintf("http://%s/pd/api/v1/%s", d, path), bytes.NewReader(body))
 	if err != nil {
 		return nil, err

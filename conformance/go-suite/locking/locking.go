@@ -29,13 +29,13 @@ func Begin(client *txnkv.Client) (*transaction.KVTxn, error) {
 func ForUpdate(
 	ctx context.Context, client *txnkv.Client, txn *transaction.KVTxn, wait int64, keys ...[]byte,
 ) (map[string][]byte, error) {
-	began := time.Now()
+	startedAt := time.Now()
 	for {
 		forUpdateTS, err := client.GetTimestamp(ctx)
 		if err != nil {
 			return nil, err
 		}
-		request := kv.NewLockCtx(forUpdateTS, wait, began)
+		request := kv.NewLockCtx(forUpdateTS, wait, startedAt)
 		request.InitReturnValues(len(keys))
 		if err := txn.LockKeys(ctx, request, keys...); err != nil {
 			if tikverr.IsErrWriteConflict(err) && ctx.Err() == nil {

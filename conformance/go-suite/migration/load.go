@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// load is the callers and what they have measured.
+// load holds the callers of the workload and their measurements.
 type load struct {
 	options Options
 	table   *table
@@ -22,18 +22,18 @@ type load struct {
 	phase *phase
 }
 
-// phase is what happened since the last command.
+// phase holds the measurements since the last command.
 type phase struct {
-	name         string
-	startedAt    time.Time
-	latencies    []time.Duration
-	failed       int
-	firstFailure string
-	wrong        int
-	firstWrong   string
+	name          string
+	startedAt     time.Time
+	latencies     []time.Duration
+	failed        int
+	firstFailure  string
+	mismatches    int
+	firstMismatch string
 }
 
-// next reports the phase that ends, and begins another one. The first call starts the callers.
+// next reports the current phase and starts a new one. The first call starts the callers.
 func (l *load) next(ctx context.Context, name string) {
 	l.mutex.Lock()
 	ended := l.phase
@@ -60,7 +60,7 @@ func (l *load) end() {
 	}
 }
 
-// call sends one request after another. Each caller has keys of its own, so it knows what it must read.
+// call sends requests sequentially. Each caller owns its keys, so it knows the expected value of each.
 func (l *load) call(ctx context.Context, caller int) {
 	rng := rand.New(rand.NewSource(l.options.Seed + int64(caller)))
 	interval := time.Duration(float64(time.Second) * float64(l.options.Callers) / float64(l.options.OpsPerSecond))
@@ -68,8 +68,8 @@ func (l *load) call(ctx context.Context, caller int) {
 	ownCount := (l.options.RecordCount - caller + l.options.Callers - 1) / l.options.Callers
 	for number := 0; l.pause(time.Until(due)); number++ {
 		at := caller + rng.Intn(ownCount)*l.options.Callers
-		err, wrong := l.request(ctx, rng, number, at)
-		phaseStartedAt := l.note(time.Since(due), err, wrong)
+		err, mismatch := l.request(ctx, rng, number, at)
+		phaseStartedAt := l.record(time.Since(due), err, mismatch)
 		due = due.Add(interval)
 		// Requests delayed in one phase must not carry over into the next.
 		if due.Before(phaseStartedAt) {
@@ -78,7 +78,7 @@ func (l *load) call(ctx context.Context, caller int) {
 	}
 }
 
-func (l *load) request(ctx context.Context, rng *rand.Rand, number, at int) (failure error, wrong error) {
+func (l *load) request(ctx context.Context, rng *rand.Rand, number, at int) (failure error, mismatch error) {
 	client, key, known := l.clients.pick(number+at), keyOf(at), l.table.numbers[at]
 	defer client.running.Done()
 	switch kind := rng.Intn(10); {
@@ -107,7 +107,7 @@ func (l *load) request(ctx context.Context, rng *rand.Rand, number, at int) (fai
 
 // resolve determines the outcome of a failed write, so that the key can be checked from then on.
 func (l *load) resolve(ctx context.Context, at int, written uint32, cause error) error {
-	for try := 0; try < 10; try++ {
+	for attempt := 0; attempt < 10; attempt++ {
 		client := l.clients.pick(0)
 		value, err := client.Get(ctx, keyOf(at))
 		client.running.Done()
@@ -122,8 +122,8 @@ func (l *load) resolve(ctx context.Context, at int, written uint32, cause error)
 	return cause
 }
 
-// note returns when the present phase began.
-func (l *load) note(latency time.Duration, failure, wrong error) time.Time {
+// record records one request and returns the start time of the current phase.
+func (l *load) record(latency time.Duration, failure, mismatch error) time.Time {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	l.phase.latencies = append(l.phase.latencies, latency)
@@ -133,10 +133,10 @@ func (l *load) note(latency time.Duration, failure, wrong error) time.Time {
 			l.phase.firstFailure = failure.Error()
 		}
 	}
-	if wrong != nil {
-		l.phase.wrong++
-		if l.phase.wrong == 1 {
-			l.phase.firstWrong = wrong.Error()
+	if mismatch != nil {
+		l.phase.mismatches++
+		if l.phase.mismatches == 1 {
+			l.phase.firstMismatch = mismatch.Error()
 		}
 	}
 	return l.phase.startedAt
@@ -144,15 +144,15 @@ func (l *load) note(latency time.Duration, failure, wrong error) time.Time {
 
 func (p *phase) report() {
 	sort.Slice(p.latencies, func(i, j int) bool { return p.latencies[i] < p.latencies[j] })
-	at := func(share float64) float64 {
+	at := func(fraction float64) float64 {
 		if len(p.latencies) == 0 {
 			return 0
 		}
-		return float64(p.latencies[int(share*float64(len(p.latencies)-1))].Microseconds()) / 1000
+		return float64(p.latencies[int(fraction*float64(len(p.latencies)-1))].Microseconds()) / 1000
 	}
 	printReport(map[string]any{
 		"phase": p.name, "seconds": time.Since(p.startedAt).Seconds(), "requests": len(p.latencies),
 		"p50Ms": at(0.5), "p99Ms": at(0.99), "maxMs": at(1),
-		"failed": p.failed, "firstFailure": p.firstFailure, "wrong": p.wrong, "firstWrong": p.firstWrong,
+		"failed": p.failed, "firstFailure": p.firstFailure, "mismatches": p.mismatches, "firstMismatch": p.firstMismatch,
 	})
 }

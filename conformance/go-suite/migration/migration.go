@@ -1,5 +1,5 @@
 // Package migration reads and writes raw keys at a steady rate while a cluster migrates from API V1 to API V2 or back.
-// It knows what every key must have, and checks each read and in the end all keys.
+// It tracks the expected value of every key, checks each read, and finally checks all keys.
 package migration
 
 import (
@@ -90,20 +90,20 @@ func printReport(report any) {
 	fmt.Println(string(line))
 }
 
-// client counts its requests, so that an operator can wait for the last one.
+// client tracks its in-flight requests, so that they can be drained.
 type client struct {
 	*rawkv.Client
 	running sync.WaitGroup
 }
 
-// clients are the ones that the callers use now.
+// clients is the set of clients that the callers currently use.
 type clients struct {
 	mutex  sync.RWMutex
 	v1, v2 *client
 	inUse  []*client
 }
 
-// use switches to other clients. It returns when the last requests of the previous ones have ended.
+// use switches to the clients of another API version, and waits for the in-flight requests of the previous clients.
 func (c *clients) use(ctx context.Context, pd, version string) error {
 	before := c.inUse
 	if err := c.replace(ctx, pd, version); err != nil {
@@ -135,12 +135,12 @@ func (c *clients) replace(ctx context.Context, pd, version string) error {
 	case "both":
 		c.inUse = []*client{c.v1, c.v2}
 	default:
-		return fmt.Errorf("no clients %q: v1, v2, both", version)
+		return fmt.Errorf("unknown client version %q: want v1, v2 or both", version)
 	}
 	return nil
 }
 
-// pick returns a client for one request. The caller reports when the request has ended.
+// pick returns a client for one request. The caller must call running.Done when the request has finished.
 func (c *clients) pick(number int) *client {
 	c.mutex.RLock()
 	defer c.mutex.RUnlock()
@@ -149,7 +149,7 @@ func (c *clients) pick(number int) *client {
 	return picked
 }
 
-// table is what the cluster must have: for each key the number of its last write, 0 when it was deleted.
+// table is the expected state: for each key, the number of its last write, or 0 if it was deleted.
 type table struct {
 	numbers []uint32
 }
@@ -189,10 +189,10 @@ func (t *table) check(ctx context.Context, client *rawkv.Client) (int, error) {
 				at++
 			}
 			if at == len(t.numbers) {
-				return 0, fmt.Errorf("%s is there, and was never written", key)
+				return 0, fmt.Errorf("%s exists but was never written", key)
 			}
 			if !bytes.Equal(key, keyOf(at)) || !bytes.Equal(values[index], valueOf(at, t.numbers[at])) {
-				return 0, fmt.Errorf("%s (number %d) was expected; %s is there: %.40q", keyOf(at), t.numbers[at], key, values[index])
+				return 0, fmt.Errorf("expected %s (number %d), found %s: %.40q", keyOf(at), t.numbers[at], key, values[index])
 			}
 			at++
 			found++
@@ -214,12 +214,12 @@ func keyOf(at int) []byte {
 	return fmt.Appendf(nil, "user%09d", at)
 }
 
-// valueOf has about 100 bytes, all derived from the key and the number.
+// valueOf returns a value of about 100 bytes, derived from the key and the number.
 func valueOf(at int, number uint32) []byte {
 	return bytes.Repeat(fmt.Appendf(nil, "%09d %09d ", at, number), 5)
 }
 
-// pause returns after the time, or false when the load has ended.
+// pause sleeps for the given time. It returns false if the load has been stopped.
 func (l *load) pause(wait time.Duration) bool {
 	if wait <= 0 {
 		select {

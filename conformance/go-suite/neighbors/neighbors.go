@@ -1,5 +1,5 @@
-// Package neighbors runs three applications in one cluster of API V2 at the same time: a raw one, one with transactions,
-// and one that writes as TiDB does. All use the same keys, and each must find its own values and nothing else.
+// Package neighbors checks isolation by running three applications concurrently in one API V2 cluster: raw,
+// transactional, and one that writes TiDB keys. All use the same keys, and each must see only its own values.
 package neighbors
 
 import (
@@ -18,27 +18,27 @@ const (
 	keyCount = 600
 	// roundCount is how often each application writes all its keys.
 	roundCount = 5
-	// scanPage is below keyCount, so that scans are continued.
+	// scanPage is less than keyCount, so that scans need several pages.
 	scanPage = 250
 )
 
-// tidbArea begins the keys of TiDB's tables. They are the only keys that clients of V1 may use in a cluster of V2.
-const tidbArea = "t"
+// tidbPrefix is the prefix of TiDB's table keys, the only keys that V1 clients may use in a V2 cluster.
+const tidbPrefix = "t"
 
 // application is one of the neighbors.
 type application interface {
 	name() string
 	write(ctx context.Context, keys, values [][]byte) error
-	// everything returns all that the application can see, in order.
-	everything(ctx context.Context) (keys, values [][]byte, err error)
+	// scanAll returns all pairs that the application can see, in key order.
+	scanAll(ctx context.Context) (keys, values [][]byte, err error)
 	close()
 }
 
 // Run drives the applications against the cluster whose PD is at pd. Two of them use the keyspace of space.
 func Run(pd string, space revision.API, rev revision.Revision) int {
-	var list check.List
+	var runner check.Runner
 	var neighbors []application
-	list.Run("connect", func(ctx context.Context) error {
+	runner.Run("connect", func(ctx context.Context) error {
 		raw, err := rev.ConnectRaw(ctx, pd, space)
 		if err != nil {
 			return err
@@ -53,13 +53,13 @@ func Run(pd string, space revision.API, rev revision.Revision) int {
 		if err != nil {
 			return err
 		}
-		neighbors = append(neighbors, txnApplication{title: "tidb", area: tidbArea, client: tidb})
+		neighbors = append(neighbors, txnApplication{title: "tidb", keyPrefix: tidbPrefix, client: tidb})
 		return nil
 	})
-	if list.ExitCode() != 0 {
-		return list.ExitCode()
+	if runner.ExitCode() != 0 {
+		return runner.ExitCode()
 	}
-	list.Run("write-at-the-same-time", func(ctx context.Context) error {
+	runner.Run("write-at-the-same-time", func(ctx context.Context) error {
 		var group sync.WaitGroup
 		failures := make([]error, len(neighbors))
 		for i, neighbor := range neighbors {
@@ -69,14 +69,14 @@ func Run(pd string, space revision.API, rev revision.Revision) int {
 		return check.First(failures...)
 	})
 	for _, neighbor := range neighbors {
-		list.Run(neighbor.name()+"-sees-its-own-keys", func(ctx context.Context) error {
-			keys, values, err := neighbor.everything(ctx)
+		runner.Run(neighbor.name()+"-sees-its-own-keys", func(ctx context.Context) error {
+			keys, values, err := neighbor.scanAll(ctx)
 			wantKeys, wantValues := content(neighbor, roundCount-1)
 			return check.First(err, check.All("keys", wantKeys, keys), check.All("values", wantValues, values))
 		})
 		neighbor.close()
 	}
-	return list.ExitCode()
+	return runner.ExitCode()
 }
 
 func content(owner application, round int) (keys, values [][]byte) {
@@ -105,7 +105,7 @@ func (a rawApplication) write(ctx context.Context, keys, values [][]byte) error 
 	return a.client.BatchPut(ctx, keys, values)
 }
 
-func (a rawApplication) everything(ctx context.Context) (keys, values [][]byte, err error) {
+func (a rawApplication) scanAll(ctx context.Context) (keys, values [][]byte, err error) {
 	var start []byte
 	for {
 		pageKeys, pageValues, err := a.client.Scan(ctx, start, nil, scanPage)
@@ -124,9 +124,9 @@ func (a rawApplication) close() { a.client.Close() }
 
 type txnApplication struct {
 	title string
-	// area is in front of all keys of the application.
-	area   string
-	client *txnkv.Client
+	// keyPrefix is prepended to all keys of the application.
+	keyPrefix string
+	client    *txnkv.Client
 }
 
 func (a txnApplication) name() string { return a.title }
@@ -137,22 +137,22 @@ func (a txnApplication) write(ctx context.Context, keys, values [][]byte) error 
 		return err
 	}
 	for i := range keys {
-		if err := txn.Set(append([]byte(a.area), keys[i]...), values[i]); err != nil {
+		if err := txn.Set(append([]byte(a.keyPrefix), keys[i]...), values[i]); err != nil {
 			return err
 		}
 	}
 	return txn.Commit(ctx)
 }
 
-func (a txnApplication) everything(context.Context) (keys, values [][]byte, err error) {
+func (a txnApplication) scanAll(context.Context) (keys, values [][]byte, err error) {
 	txn, err := a.client.Begin()
 	if err != nil {
 		return nil, nil, err
 	}
 	defer txn.Rollback()
 	start, end := []byte(nil), []byte(nil)
-	if a.area != "" {
-		start, end = []byte(a.area), append([]byte(a.area), 0xff)
+	if a.keyPrefix != "" {
+		start, end = []byte(a.keyPrefix), append([]byte(a.keyPrefix), 0xff)
 	}
 	found, err := txn.Iter(start, end)
 	if err != nil {
@@ -160,7 +160,7 @@ func (a txnApplication) everything(context.Context) (keys, values [][]byte, err 
 	}
 	defer found.Close()
 	for found.Valid() {
-		keys = append(keys, slices.Clone(found.Key()[len(a.area):]))
+		keys = append(keys, slices.Clone(found.Key()[len(a.keyPrefix):]))
 		values = append(values, slices.Clone(found.Value()))
 		if err := found.Next(); err != nil {
 			return nil, nil, err

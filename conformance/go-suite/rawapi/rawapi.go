@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// maxKeyBytes is storage.max-key-size, which a raw key may reach but not pass.
+	// maxKeyBytes is storage.max-key-size, the maximum length of a raw key.
 	maxKeyBytes = 8192
 	// manyKeys is more than one rawkv batch (512 keys) and more than one batch by size (16 KiB).
 	manyKeys = 1200
@@ -25,49 +25,49 @@ const (
 
 // Run calls every raw method against the cluster whose PD is at pd.
 func Run(pd string, api revision.API, rev revision.Revision) int {
-	var list check.List
+	var runner check.Runner
 	client, err := rev.ConnectRaw(context.Background(), pd, api)
-	list.Run("connect", func(context.Context) error { return err })
+	runner.Run("connect", func(context.Context) error { return err })
 	if err != nil {
-		return list.ExitCode()
+		return runner.ExitCode()
 	}
 	defer client.Close()
 	s := suite{client: client, rev: rev}
 	if api.Version == kvrpcpb.APIVersion_V2 {
 		s.prefix = rev.RawPrefix(client)
 	}
-	list.Run("put-get", s.putGet)
-	list.Run("missing-key", s.missingKey)
-	list.Run("overwrite", s.overwrite)
-	list.Run("delete", s.delete)
-	list.Run("binary-keys", s.binaryKeys)
-	list.Run("big-values", s.bigValues)
-	list.Run("empty-value", s.emptyValue)
-	list.Run("longest-key", s.longestKey)
-	list.Run("batch-put-get", s.batchPutGet)
-	list.Run("batch-delete", s.batchDelete)
-	list.Run("scan", s.scan)
-	list.Run("scan-limits", s.scanLimits)
-	list.Run("scan-key-only", s.scanKeyOnly)
-	list.Run("reverse-scan", s.reverseScan)
-	list.Run("delete-range", s.deleteRange)
+	runner.Run("put-get", s.putGet)
+	runner.Run("missing-key", s.missingKey)
+	runner.Run("overwrite", s.overwrite)
+	runner.Run("delete", s.delete)
+	runner.Run("binary-keys", s.binaryKeys)
+	runner.Run("big-values", s.bigValues)
+	runner.Run("empty-value", s.emptyValue)
+	runner.Run("longest-key", s.longestKey)
+	runner.Run("batch-put-get", s.batchPutGet)
+	runner.Run("batch-delete", s.batchDelete)
+	runner.Run("scan", s.scan)
+	runner.Run("scan-limits", s.scanLimits)
+	runner.Run("scan-key-only", s.scanKeyOnly)
+	runner.Run("reverse-scan", s.reverseScan)
+	runner.Run("delete-range", s.deleteRange)
 	if api.Version == kvrpcpb.APIVersion_V2 {
-		list.Run("column-family-is-rejected", s.columnFamilyIsRejected)
+		runner.Run("column-family-is-rejected", s.columnFamilyIsRejected)
 	} else {
-		list.Run("column-family", s.columnFamily)
+		runner.Run("column-family", s.columnFamily)
 	}
 	if api.HasTTL() {
-		list.Run("ttl", s.ttl)
-		list.Run("ttl-of-a-batch", s.ttlOfBatch)
-		list.Run("expired", s.expired)
+		runner.Run("ttl", s.ttl)
+		runner.Run("ttl-of-a-batch", s.ttlOfBatch)
+		runner.Run("expired", s.expired)
 	} else {
-		list.Run("ttl-is-rejected", s.ttlIsRejected)
+		runner.Run("ttl-is-rejected", s.ttlIsRejected)
 	}
-	list.Run("checksum", s.checksum)
-	list.Run("compare-and-swap", s.compareAndSwap)
-	list.Run("compare-and-swap-contended", s.compareAndSwapContended)
-	list.Run("many-callers", s.manyCallers)
-	return list.ExitCode()
+	runner.Run("checksum", s.checksum)
+	runner.Run("compare-and-swap", s.compareAndSwap)
+	runner.Run("compare-and-swap-contended", s.compareAndSwapContended)
+	runner.Run("many-callers", s.manyCallers)
+	return runner.ExitCode()
 }
 
 type suite struct {
@@ -77,24 +77,24 @@ type suite struct {
 	prefix []byte
 }
 
-// key keeps each check in a range of its own.
-func key(area string, i int) []byte { return fmt.Appendf(nil, "raw/%s/%06d", area, i) }
+// key returns the i-th key of a check. Each check uses its own key prefix.
+func key(keyPrefix string, i int) []byte { return fmt.Appendf(nil, "raw/%s/%06d", keyPrefix, i) }
 
-// after is the end of a check's range.
-func after(area string) []byte { return fmt.Appendf(nil, "raw/%s0", area) }
+// rangeEnd returns the exclusive end of a check's key range.
+func rangeEnd(keyPrefix string) []byte { return fmt.Appendf(nil, "raw/%s0", keyPrefix) }
 
 func value(i int) []byte { return fmt.Appendf(nil, "value of %d", i) }
 
 // fill writes count keys and returns them with their values, in order.
-func (s suite) fill(ctx context.Context, area string, count int) (keys, values [][]byte, err error) {
+func (s suite) fill(ctx context.Context, keyPrefix string, count int) (keys, values [][]byte, err error) {
 	for i := range count {
-		keys = append(keys, key(area, i))
+		keys = append(keys, key(keyPrefix, i))
 		values = append(values, value(i))
 	}
 	return keys, values, s.client.BatchPut(ctx, keys, values)
 }
 
-func (s suite) readsAs(ctx context.Context, key, want []byte) error {
+func (s suite) expectValue(ctx context.Context, key, want []byte) error {
 	got, err := s.client.Get(ctx, key)
 	if err != nil {
 		return err
@@ -105,7 +105,7 @@ func (s suite) readsAs(ctx context.Context, key, want []byte) error {
 	return check.Bytes(fmt.Sprintf("get %q", key), want, got)
 }
 
-func (s suite) isAbsent(ctx context.Context, key []byte) error {
+func (s suite) expectAbsent(ctx context.Context, key []byte) error {
 	got, err := s.client.Get(ctx, key)
 	if err != nil {
 		return err
@@ -119,12 +119,12 @@ func (s suite) isAbsent(ctx context.Context, key []byte) error {
 func (s suite) putGet(ctx context.Context) error {
 	return check.First(
 		s.client.Put(ctx, key("put", 1), value(1)),
-		s.readsAs(ctx, key("put", 1), value(1)),
+		s.expectValue(ctx, key("put", 1), value(1)),
 	)
 }
 
 func (s suite) missingKey(ctx context.Context) error {
-	return s.isAbsent(ctx, key("missing", 1))
+	return s.expectAbsent(ctx, key("missing", 1))
 }
 
 func (s suite) overwrite(ctx context.Context) error {
@@ -132,7 +132,7 @@ func (s suite) overwrite(ctx context.Context) error {
 		if err := s.client.Put(ctx, key("overwrite", 1), value(i)); err != nil {
 			return err
 		}
-		if err := s.readsAs(ctx, key("overwrite", 1), value(i)); err != nil {
+		if err := s.expectValue(ctx, key("overwrite", 1), value(i)); err != nil {
 			return err
 		}
 	}
@@ -143,8 +143,8 @@ func (s suite) delete(ctx context.Context) error {
 	return check.First(
 		s.client.Put(ctx, key("delete", 1), value(1)),
 		s.client.Delete(ctx, key("delete", 1)),
-		s.isAbsent(ctx, key("delete", 1)),
-		// Deleting what is not there is no error.
+		s.expectAbsent(ctx, key("delete", 1)),
+		// Deleting a missing key is not an error.
 		s.client.Delete(ctx, key("delete", 1)),
 	)
 }
@@ -160,7 +160,7 @@ func (s suite) binaryKeys(ctx context.Context) error {
 		}
 	}
 	for i, key := range keys {
-		if err := s.readsAs(ctx, key, value(i)); err != nil {
+		if err := s.expectValue(ctx, key, value(i)); err != nil {
 			return err
 		}
 	}
@@ -173,11 +173,11 @@ func (s suite) bigValues(ctx context.Context) error {
 		if err := s.client.Put(ctx, key("big", i), big); err != nil {
 			return fmt.Errorf("put of %d bytes: %w", size, err)
 		}
-		if err := s.readsAs(ctx, key("big", i), big); err != nil {
+		if err := s.expectValue(ctx, key("big", i), big); err != nil {
 			return err
 		}
 	}
-	return s.client.DeleteRange(ctx, key("big", 0), after("big"))
+	return s.client.DeleteRange(ctx, key("big", 0), rangeEnd("big"))
 }
 
 func (s suite) emptyValue(ctx context.Context) error {
@@ -191,10 +191,10 @@ func (s suite) emptyValue(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.readsAs(ctx, key("empty", 1), nil); err != nil {
+	if err := s.expectValue(ctx, key("empty", 1), nil); err != nil {
 		return err
 	}
-	keys, values, err := s.client.Scan(ctx, key("empty", 0), after("empty"), 10)
+	keys, values, err := s.client.Scan(ctx, key("empty", 0), rangeEnd("empty"), 10)
 	return check.First(err,
 		check.All("scanned keys", [][]byte{key("empty", 1)}, keys),
 		check.All("scanned values", [][]byte{nil}, values))
@@ -202,7 +202,7 @@ func (s suite) emptyValue(ctx context.Context) error {
 
 func (s suite) longestKey(ctx context.Context) error {
 	longest := append([]byte("raw/long/"), bytes.Repeat([]byte{'k'}, maxKeyBytes-len(s.prefix)-9)...)
-	if err := check.First(s.client.Put(ctx, longest, value(1)), s.readsAs(ctx, longest, value(1))); err != nil {
+	if err := check.First(s.client.Put(ctx, longest, value(1)), s.expectValue(ctx, longest, value(1))); err != nil {
 		return err
 	}
 	if err := s.client.Put(ctx, append(longest, 'k'), value(1)); err == nil {
@@ -235,7 +235,7 @@ func (s suite) batchDelete(ctx context.Context) error {
 	if err := s.client.BatchDelete(ctx, keys[1:]); err != nil {
 		return err
 	}
-	left, _, err := s.client.Scan(ctx, key("batch-delete", 0), after("batch-delete"), manyKeys)
+	left, _, err := s.client.Scan(ctx, key("batch-delete", 0), rangeEnd("batch-delete"), manyKeys)
 	return check.First(err, check.All("keys left", keys[:1], left))
 }
 
@@ -256,7 +256,7 @@ func (s suite) scanLimits(ctx context.Context) error {
 		return err
 	}
 	for _, limit := range []int{0, 1, 7, 20, 10240} {
-		got, _, err := s.client.Scan(ctx, key("scan-limits", 0), after("scan-limits"), limit)
+		got, _, err := s.client.Scan(ctx, key("scan-limits", 0), rangeEnd("scan-limits"), limit)
 		if err := check.First(err, check.All(fmt.Sprintf("limit %d", limit), keys[:min(limit, 20)], got)); err != nil {
 			return err
 		}
@@ -275,7 +275,7 @@ func (s suite) scanKeyOnly(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	gotKeys, gotValues, err := s.client.Scan(ctx, key("key-only", 0), after("key-only"), 100, rawkv.ScanKeyOnly())
+	gotKeys, gotValues, err := s.client.Scan(ctx, key("key-only", 0), rangeEnd("key-only"), 100, rawkv.ScanKeyOnly())
 	return check.First(err,
 		check.All("keys", keys, gotKeys),
 		check.All("values", make([][]byte, 20), gotValues))
@@ -309,7 +309,7 @@ func (s suite) deleteRange(ctx context.Context) error {
 	if err := s.client.DeleteRange(ctx, keys[100], keys[1100]); err != nil {
 		return err
 	}
-	left, _, err := s.client.Scan(ctx, keys[0], after("delete-range"), manyKeys)
+	left, _, err := s.client.Scan(ctx, keys[0], rangeEnd("delete-range"), manyKeys)
 	return check.First(err, check.All("keys left", append(keys[:100:100], keys[1100:]...), left))
 }
 
@@ -319,9 +319,9 @@ func (s suite) columnFamily(ctx context.Context) error {
 	if err := check.First(
 		s.client.Put(ctx, key("cf", 1), value(1), inDefault),
 		// The default column family is the one without a name.
-		s.readsAs(ctx, key("cf", 1), value(1)),
+		s.expectValue(ctx, key("cf", 1), value(1)),
 		s.client.Put(ctx, key("cf", 1), value(2), inWrite),
-		s.readsAs(ctx, key("cf", 1), value(1))); err != nil {
+		s.expectValue(ctx, key("cf", 1), value(1))); err != nil {
 		return err
 	}
 	got, err := s.client.Get(ctx, key("cf", 1), inWrite)
@@ -338,14 +338,14 @@ func (s suite) columnFamilyIsRejected(ctx context.Context) error {
 	if err := s.client.Put(ctx, key("cf", 1), value(1), rawkv.SetColumnFamily("default")); err == nil {
 		return errors.New("a put that names a column family was accepted")
 	}
-	return s.isAbsent(ctx, key("cf", 1))
+	return s.expectAbsent(ctx, key("cf", 1))
 }
 
 func (s suite) ttlIsRejected(ctx context.Context) error {
 	if err := s.client.PutWithTTL(ctx, key("ttl", 1), value(1), 100); err == nil {
 		return errors.New("API V1 without ttl accepted a value that should expire")
 	}
-	return s.isAbsent(ctx, key("ttl", 1))
+	return s.expectAbsent(ctx, key("ttl", 1))
 }
 
 func (s suite) checksum(ctx context.Context) error {
@@ -361,7 +361,7 @@ func (s suite) checksum(ctx context.Context) error {
 		want.TotalKvs++
 		want.TotalBytes += uint64(len(pair))
 	}
-	got, err := s.client.Checksum(ctx, keys[0], after("checksum"))
+	got, err := s.client.Checksum(ctx, keys[0], rangeEnd("checksum"))
 	return check.First(err, check.Equal("checksum", want, got))
 }
 
@@ -378,16 +378,16 @@ func (s suite) compareAndSwap(ctx context.Context) error {
 	return check.First(
 		atomic.Delete(ctx, name),
 		step([]byte("a"), []byte("b"), false, nil),
-		s.isAbsent(ctx, name),
+		s.expectAbsent(ctx, name),
 		step(nil, []byte("a"), true, nil),
 		step(nil, []byte("b"), false, []byte("a")),
 		step([]byte("x"), []byte("b"), false, []byte("a")),
 		step([]byte("a"), []byte("b"), true, []byte("a")),
-		s.readsAs(ctx, name, []byte("b")),
+		s.expectValue(ctx, name, []byte("b")),
 	)
 }
 
-// compareAndSwapContended lets callers race for every step of one number: each step is won exactly once.
+// compareAndSwapContended has callers race to increment one number. Each increment must succeed exactly once.
 func (s suite) compareAndSwapContended(ctx context.Context) error {
 	// From here on every write of this client respects compare-and-swap.
 	atomic := s.client.SetAtomicForCAS(true)
@@ -427,7 +427,7 @@ func (s suite) compareAndSwapContended(ctx context.Context) error {
 			return err
 		}
 	}
-	return s.readsAs(ctx, name, fmt.Append(nil, steps))
+	return s.expectValue(ctx, name, fmt.Append(nil, steps))
 }
 
 func (s suite) manyCallers(ctx context.Context) error {
@@ -438,7 +438,7 @@ func (s suite) manyCallers(ctx context.Context) error {
 		group.Go(func() {
 			for i := range each {
 				name := key("callers", caller*each+i)
-				if err := check.First(s.client.Put(ctx, name, value(i)), s.readsAs(ctx, name, value(i))); err != nil {
+				if err := check.First(s.client.Put(ctx, name, value(i)), s.expectValue(ctx, name, value(i))); err != nil {
 					failures <- err
 					return
 				}
@@ -450,6 +450,6 @@ func (s suite) manyCallers(ctx context.Context) error {
 	if err := <-failures; err != nil {
 		return err
 	}
-	keys, _, err := s.client.Scan(ctx, key("callers", 0), after("callers"), 10240)
+	keys, _, err := s.client.Scan(ctx, key("callers", 0), rangeEnd("callers"), 10240)
 	return check.First(err, check.Equal("keys", callers*each, len(keys)))
 }

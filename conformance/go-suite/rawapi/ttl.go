@@ -9,11 +9,11 @@ import (
 	"stratakv/conformance/go-suite/check"
 )
 
-// longTTL is in seconds: far more than a check takes.
+// longTTL is a TTL in seconds that does not expire during a check.
 const longTTL = 1000
 
-// livesFor compares what is left of a TTL. No TTL at all is 0.
-func (s suite) livesFor(ctx context.Context, key []byte, ttl uint64) error {
+// expectTTL checks the remaining TTL of a key. 0 means that the key never expires.
+func (s suite) expectTTL(ctx context.Context, key []byte, ttl uint64) error {
 	left, err := s.client.GetKeyTTL(ctx, key)
 	if err != nil {
 		return err
@@ -27,7 +27,7 @@ func (s suite) livesFor(ctx context.Context, key []byte, ttl uint64) error {
 	return nil
 }
 
-func (s suite) hasNoTTL(ctx context.Context, key []byte) error {
+func (s suite) expectNoTTL(ctx context.Context, key []byte) error {
 	left, err := s.client.GetKeyTTL(ctx, key)
 	if err != nil {
 		return err
@@ -41,15 +41,15 @@ func (s suite) hasNoTTL(ctx context.Context, key []byte) error {
 func (s suite) ttl(ctx context.Context) error {
 	name := key("ttl", 1)
 	return check.First(
-		s.hasNoTTL(ctx, name),
+		s.expectNoTTL(ctx, name),
 		s.client.PutWithTTL(ctx, name, value(1), longTTL),
-		s.readsAs(ctx, name, value(1)),
-		s.livesFor(ctx, name, longTTL),
+		s.expectValue(ctx, name, value(1)),
+		s.expectTTL(ctx, name, longTTL),
 		// Without a TTL the value stays forever.
 		s.client.Put(ctx, name, value(2)),
-		s.livesFor(ctx, name, 0),
+		s.expectTTL(ctx, name, 0),
 		s.client.Delete(ctx, name),
-		s.hasNoTTL(ctx, name),
+		s.expectNoTTL(ctx, name),
 	)
 }
 
@@ -57,12 +57,12 @@ func (s suite) ttlOfBatch(ctx context.Context) error {
 	keys, values := [][]byte{key("ttl-batch", 1), key("ttl-batch", 2)}, [][]byte{value(1), value(2)}
 	return check.First(
 		s.client.BatchPutWithTTL(ctx, keys, values, []uint64{longTTL, 0}),
-		s.livesFor(ctx, keys[0], longTTL),
-		s.livesFor(ctx, keys[1], 0),
+		s.expectTTL(ctx, keys[0], longTTL),
+		s.expectTTL(ctx, keys[1], 0),
 	)
 }
 
-// expired lets a value expire that lies between others, and reads it with every method.
+// expired lets a key between two others expire, and checks that no read method returns it.
 func (s suite) expired(ctx context.Context) error {
 	keys, values, err := s.fill(ctx, "expired", 3)
 	if err != nil {
@@ -81,17 +81,17 @@ func (s suite) expired(ctx context.Context) error {
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
-	gotKeys, gotValues, err := s.client.Scan(ctx, keys[0], after("expired"), 2)
+	gotKeys, gotValues, err := s.client.Scan(ctx, keys[0], rangeEnd("expired"), 2)
 	if err := check.First(err,
 		check.All("scanned keys", [][]byte{keys[0], keys[2]}, gotKeys),
 		check.All("scanned values", [][]byte{values[0], values[2]}, gotValues)); err != nil {
 		return err
 	}
-	backwards, _, err := s.client.ReverseScan(ctx, after("expired"), keys[0], 2)
+	backwards, _, err := s.client.ReverseScan(ctx, rangeEnd("expired"), keys[0], 2)
 	if err := check.First(err, check.All("scanned backwards", [][]byte{keys[2], keys[0]}, backwards)); err != nil {
 		return err
 	}
-	sum, err := s.client.Checksum(ctx, keys[0], after("expired"))
+	sum, err := s.client.Checksum(ctx, keys[0], rangeEnd("expired"))
 	if err := check.First(err, check.Equal("keys in the checksum", 2, sum.TotalKvs)); err != nil {
 		return err
 	}
@@ -101,5 +101,5 @@ func (s suite) expired(ctx context.Context) error {
 	if err == nil && (previous != nil || !swapped) {
 		err = errors.New("compare-and-swap found a value that has expired")
 	}
-	return check.First(err, s.hasNoTTL(ctx, key("expired", 9)), s.readsAs(ctx, keys[1], value(9)))
+	return check.First(err, s.expectNoTTL(ctx, key("expired", 9)), s.expectValue(ctx, keys[1], value(9)))
 }

@@ -6,9 +6,9 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 )
 
-// API is how a client and its server store keys and values.
+// API is the API version and keyspace that a client uses.
 type API struct {
-	// Version is the server's.
+	// Version is the server's API version.
 	Version kvrpcpb.APIVersion
 	// Keyspace is a name. In V2, "" means the keyspace DEFAULT; other versions have none.
 	Keyspace string

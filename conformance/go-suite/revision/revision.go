@@ -1,5 +1,5 @@
-// Package revision names what the July 2022 and the newest client-go spell differently. Everything else in this
-// module compiles against both: each program's go.mod decides which one it gets.
+// Package revision abstracts the API differences between the July 2022 client-go and the latest one. The rest of this
+// module compiles against both; each program's go.mod selects the version.
 package revision
 
 import (
@@ -22,9 +22,9 @@ type Iterator interface {
 	Close()
 }
 
-// Revision is one client-go.
+// Revision is the adapter for one version of client-go.
 type Revision struct {
-	// Name is printed, and chosen by the program.
+	// Name identifies the revision in output.
 	Name string
 	// PutsEmptyRawValues reports whether rawkv sends an empty value or rejects it itself.
 	PutsEmptyRawValues bool

@@ -28,11 +28,11 @@ func (s suite) timestampsGrow(ctx context.Context) error {
 }
 
 func (s suite) setGet(ctx context.Context) error {
-	return check.First(s.set(ctx, key("set", 1), value(1)), s.readsAs(ctx, key("set", 1), value(1)))
+	return check.First(s.set(ctx, key("set", 1), value(1)), s.expectValue(ctx, key("set", 1), value(1)))
 }
 
 func (s suite) missingKey(ctx context.Context) error {
-	return s.isAbsent(ctx, key("missing", 1))
+	return s.expectAbsent(ctx, key("missing", 1))
 }
 
 func (s suite) readOwnWrites(ctx context.Context) error {
@@ -44,7 +44,7 @@ func (s suite) readOwnWrites(ctx context.Context) error {
 			return err
 		}
 		got, err := s.rev.Get(ctx, txn, key("own", 2))
-		return check.First(err, check.Bytes("own write", value(2), got), s.isAbsentIn(ctx, txn, key("own", 1)))
+		return check.First(err, check.Bytes("own write", value(2), got), s.expectAbsentIn(ctx, txn, key("own", 1)))
 	})
 }
 
@@ -75,11 +75,11 @@ func (s suite) delete(ctx context.Context) error {
 	return check.First(
 		s.set(ctx, name, value(1)),
 		s.write(ctx, remove),
-		s.isAbsent(ctx, name),
-		// Deleting what is not there is no error.
+		s.expectAbsent(ctx, name),
+		// Deleting a missing key is not an error.
 		s.write(ctx, remove),
 		s.set(ctx, name, value(2)),
-		s.readsAs(ctx, name, value(2)),
+		s.expectValue(ctx, name, value(2)),
 	)
 }
 
@@ -91,17 +91,17 @@ func (s suite) rollback(ctx context.Context) error {
 	return check.First(
 		txn.Set(key("rollback", 1), value(1)),
 		txn.Rollback(),
-		s.isAbsent(ctx, key("rollback", 1)),
+		s.expectAbsent(ctx, key("rollback", 1)),
 	)
 }
 
-// valueSizes tests around the boundary of 255 bytes, beyond which a value leaves the lock record.
+// valueSizes tests values around 255 bytes, above which a value is no longer inlined in the lock record.
 func (s suite) valueSizes(ctx context.Context) error {
 	for i, size := range []int{1, 2, 254, 255, 256, 257, 4096, 1 << 16, 1 << 20} {
 		content := bytes.Repeat([]byte{byte('a' + i)}, size)
 		if err := check.First(
 			s.set(ctx, key("sizes", i), content),
-			s.readsAs(ctx, key("sizes", i), content)); err != nil {
+			s.expectValue(ctx, key("sizes", i), content)); err != nil {
 			return fmt.Errorf("%d bytes: %w", size, err)
 		}
 	}
@@ -125,7 +125,7 @@ func (s suite) binaryKeys(ctx context.Context) error {
 		return err
 	}
 	for i, key := range keys {
-		if err := s.readsAs(ctx, key, value(i)); err != nil {
+		if err := s.expectValue(ctx, key, value(i)); err != nil {
 			return err
 		}
 	}
@@ -152,8 +152,8 @@ func (s suite) commitModes(ctx context.Context) error {
 			return fmt.Errorf("%s: %w", mode.name, err)
 		}
 		if err := check.First(
-			s.readsAs(ctx, key("modes", 2*i), value(i)),
-			s.readsAs(ctx, key("modes", 2*i+1), value(i))); err != nil {
+			s.expectValue(ctx, key("modes", 2*i), value(i)),
+			s.expectValue(ctx, key("modes", 2*i+1), value(i))); err != nil {
 			return fmt.Errorf("%s: %w", mode.name, err)
 		}
 	}
@@ -162,19 +162,19 @@ func (s suite) commitModes(ctx context.Context) error {
 
 func (s suite) oldSnapshot(ctx context.Context) error {
 	name := key("snapshot", 1)
-	var stamps []uint64
+	var timestamps []uint64
 	for i := range 5 {
-		stamp, err := s.client.GetTimestamp(ctx)
+		ts, err := s.client.GetTimestamp(ctx)
 		if err != nil {
 			return err
 		}
-		stamps = append(stamps, stamp)
+		timestamps = append(timestamps, ts)
 		if err := s.set(ctx, name, value(i)); err != nil {
 			return err
 		}
 	}
-	for i, stamp := range stamps {
-		got, err := s.rev.SnapshotGet(ctx, s.client.GetSnapshot(stamp), name)
+	for i, ts := range timestamps {
+		got, err := s.rev.SnapshotGet(ctx, s.client.GetSnapshot(ts), name)
 		if i == 0 {
 			if !tikverr.IsErrNotFound(err) {
 				return fmt.Errorf("before the first write: want not found, got %q, %v", got, err)
@@ -203,9 +203,9 @@ func (s suite) writeConflict(ctx context.Context) error {
 			return fmt.Errorf("one-phase %t: want a write conflict, got %v", onePhase, err)
 		}
 		if err := check.First(
-			s.readsAs(ctx, name, value(1)),
+			s.expectValue(ctx, name, value(1)),
 			s.set(ctx, name, value(3)),
-			s.readsAs(ctx, name, value(3))); err != nil {
+			s.expectValue(ctx, name, value(3))); err != nil {
 			return err
 		}
 	}
@@ -219,17 +219,17 @@ func (s suite) insertIfAbsent(ctx context.Context) error {
 			return txn.GetMemBuffer().SetWithFlags(name, content, kv.SetPresumeKeyNotExists)
 		})
 	}
-	if err := check.First(insert(value(1)), s.readsAs(ctx, name, value(1))); err != nil {
+	if err := check.First(insert(value(1)), s.expectValue(ctx, name, value(1))); err != nil {
 		return err
 	}
 	if err := insert(value(2)); !tikverr.IsErrKeyExist(err) {
 		return fmt.Errorf("inserting an existing key: want already-exists, got %v", err)
 	}
 	return check.First(
-		s.readsAs(ctx, name, value(1)),
+		s.expectValue(ctx, name, value(1)),
 		s.write(ctx, func(txn *transaction.KVTxn) error { return txn.Delete(name) }),
 		insert(value(3)),
-		s.readsAs(ctx, name, value(3)),
+		s.expectValue(ctx, name, value(3)),
 	)
 }
 
@@ -251,7 +251,7 @@ func (s suite) largeTransaction(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	found, err := txn.Iter(key("large", 0), after("large"))
+	found, err := txn.Iter(key("large", 0), rangeEnd("large"))
 	if err != nil {
 		return err
 	}

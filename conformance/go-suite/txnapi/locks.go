@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	// short is a lifetime that a check waits out.
-	short = 400 * time.Millisecond
-	// long is a lifetime that no check waits out: reading through such a lock must not depend on it.
-	long = 10 * time.Minute
+	// shortTTL is a lock TTL that expires during a check.
+	shortTTL = 400 * time.Millisecond
+	// longTTL is a lock TTL that does not expire during a check, so a read must not depend on its expiry.
+	longTTL = 10 * time.Minute
 )
 
 func (s suite) readerBelowLock(ctx context.Context) error {
@@ -27,14 +27,14 @@ func (s suite) readerBelowLock(ctx context.Context) error {
 		return err
 	}
 	txn, err := s.abandon(ctx, "below", 2)
-	if err := check.First(err, txn.prewrite(ctx, long)); err != nil {
+	if err := check.First(err, txn.prewrite(ctx, longTTL)); err != nil {
 		return err
 	}
 	got, err := s.rev.SnapshotGet(ctx, s.client.GetSnapshot(before), keys[1])
 	return check.First(err, check.Bytes("value below the lock", values[1], got), txn.finish(ctx))
 }
 
-// finish commits an abandoned transaction after all, with a timestamp of now.
+// finish commits an abandoned transaction at the current timestamp.
 func (txn *abandoned) finish(ctx context.Context) error {
 	commitTS, err := txn.s.client.GetTimestamp(ctx)
 	if err != nil {
@@ -47,20 +47,21 @@ func (txn *abandoned) finish(ctx context.Context) error {
 	return err
 }
 
-// readerPassesLivingLock: the reader pushes the commit of a living transaction above its own timestamp and reads on.
-func (s suite) readerPassesLivingLock(ctx context.Context) error {
+// readerBypassesLiveLock checks that a reader pushes the min commit timestamp of a live transaction and then bypasses
+// its lock.
+func (s suite) readerBypassesLiveLock(ctx context.Context) error {
 	keys, values, err := s.fill(ctx, "pass", 2)
 	if err != nil {
 		return err
 	}
 	txn, err := s.abandon(ctx, "pass", 2)
-	if err := check.First(err, txn.prewrite(ctx, long)); err != nil {
+	if err := check.First(err, txn.prewrite(ctx, longTTL)); err != nil {
 		return err
 	}
 	tooEarly, err := s.client.GetTimestamp(ctx)
 	if err := check.First(err,
-		s.readsAs(ctx, keys[0], values[0]),
-		s.readsAs(ctx, keys[1], values[1])); err != nil {
+		s.expectValue(ctx, keys[0], values[0]),
+		s.expectValue(ctx, keys[1], values[1])); err != nil {
 		return err
 	}
 	rejected, err := txn.commit(ctx, tooEarly, txn.keys...)
@@ -70,7 +71,7 @@ func (s suite) readerPassesLivingLock(ctx context.Context) error {
 	if rejected.GetCommitTsExpired() == nil {
 		return fmt.Errorf("a commit below a reader: want commit_ts_expired, got %v", rejected)
 	}
-	return check.First(txn.finish(ctx), s.readsAs(ctx, keys[1], txn.values[1]))
+	return check.First(txn.finish(ctx), s.expectValue(ctx, keys[1], txn.values[1]))
 }
 
 func (s suite) deadBeforeCommit(ctx context.Context) error {
@@ -79,13 +80,13 @@ func (s suite) deadBeforeCommit(ctx context.Context) error {
 		return err
 	}
 	txn, err := s.abandon(ctx, "dead", 2)
-	if err := check.First(err, txn.prewrite(ctx, short)); err != nil {
+	if err := check.First(err, txn.prewrite(ctx, shortTTL)); err != nil {
 		return err
 	}
-	time.Sleep(2 * short)
+	time.Sleep(2 * shortTTL)
 	if err := check.First(
-		s.readsAs(ctx, keys[1], values[1]),
-		s.readsAs(ctx, keys[0], values[0])); err != nil {
+		s.expectValue(ctx, keys[1], values[1]),
+		s.expectValue(ctx, keys[0], values[0])); err != nil {
 		return err
 	}
 	commitTS, err := s.client.GetTimestamp(ctx)
@@ -99,7 +100,7 @@ func (s suite) deadBeforeCommit(ctx context.Context) error {
 	if rejected == nil {
 		return errors.New("a transaction that was rolled back could commit")
 	}
-	return check.First(s.set(ctx, keys[0], value(7)), s.readsAs(ctx, keys[0], value(7)))
+	return check.First(s.set(ctx, keys[0], value(7)), s.expectValue(ctx, keys[0], value(7)))
 }
 
 func (s suite) deadAfterPrimary(ctx context.Context) error {
@@ -107,7 +108,7 @@ func (s suite) deadAfterPrimary(ctx context.Context) error {
 		return err
 	}
 	txn, err := s.abandon(ctx, "primary", 3)
-	if err := check.First(err, txn.prewrite(ctx, long)); err != nil {
+	if err := check.First(err, txn.prewrite(ctx, longTTL)); err != nil {
 		return err
 	}
 	commitTS, err := s.client.GetTimestamp(ctx)
@@ -119,19 +120,19 @@ func (s suite) deadAfterPrimary(ctx context.Context) error {
 		return fmt.Errorf("commit of the primary: %v, %v", rejected, err)
 	}
 	return check.First(
-		s.readsAs(ctx, txn.keys[2], txn.values[2]),
-		s.readsAs(ctx, txn.keys[1], txn.values[1]),
-		s.readsAs(ctx, txn.keys[0], txn.values[0]),
+		s.expectValue(ctx, txn.keys[2], txn.values[2]),
+		s.expectValue(ctx, txn.keys[1], txn.values[1]),
+		s.expectValue(ctx, txn.keys[0], txn.values[0]),
 	)
 }
 
-// deadAsyncCommit: with every key prewritten the transaction counts as committed, even without a commit request.
+// deadAsyncCommit checks that a transaction is committed once all keys are prewritten, even without a commit request.
 func (s suite) deadAsyncCommit(ctx context.Context) error {
 	txn, err := s.abandon(ctx, "async", 4)
 	if err != nil {
 		return err
 	}
-	resp, err := txn.prewriteAs(ctx, short, func(request *kvrpcpb.PrewriteRequest) {
+	resp, err := txn.prewriteWith(ctx, shortTTL, func(request *kvrpcpb.PrewriteRequest) {
 		request.UseAsyncCommit = true
 		request.Secondaries = txn.keys[1:]
 	})
@@ -139,18 +140,18 @@ func (s suite) deadAsyncCommit(ctx context.Context) error {
 		return err
 	}
 	if resp.MinCommitTs == 0 {
-		return errors.New("the server declines async commit")
+		return errors.New("the server rejected async commit")
 	}
-	time.Sleep(2 * short)
+	time.Sleep(2 * shortTTL)
 	for i := len(txn.keys) - 1; i >= 0; i-- {
-		if err := s.readsAs(ctx, txn.keys[i], txn.values[i]); err != nil {
+		if err := s.expectValue(ctx, txn.keys[i], txn.values[i]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// deadHalfWayInAsyncCommit: a secondary that was never prewritten decides against the transaction.
+// deadHalfWayInAsyncCommit checks that a transaction is rolled back if one secondary was never prewritten.
 func (s suite) deadHalfWayInAsyncCommit(ctx context.Context) error {
 	txn, err := s.abandon(ctx, "async-half", 4)
 	if err != nil {
@@ -158,7 +159,7 @@ func (s suite) deadHalfWayInAsyncCommit(ctx context.Context) error {
 	}
 	missing := txn.keys[3]
 	txn.keys, txn.values = txn.keys[:3], txn.values[:3]
-	resp, err := txn.prewriteAs(ctx, short, func(request *kvrpcpb.PrewriteRequest) {
+	resp, err := txn.prewriteWith(ctx, shortTTL, func(request *kvrpcpb.PrewriteRequest) {
 		request.UseAsyncCommit = true
 		request.Secondaries = append(append([][]byte{}, txn.keys[1:]...), missing)
 	})
@@ -166,32 +167,32 @@ func (s suite) deadHalfWayInAsyncCommit(ctx context.Context) error {
 		return err
 	}
 	if resp.MinCommitTs == 0 {
-		return errors.New("the server declines async commit")
+		return errors.New("the server rejected async commit")
 	}
-	time.Sleep(2 * short)
+	time.Sleep(2 * shortTTL)
 	for i := len(txn.keys) - 1; i >= 0; i-- {
-		if err := s.isAbsent(ctx, txn.keys[i]); err != nil {
+		if err := s.expectAbsent(ctx, txn.keys[i]); err != nil {
 			return err
 		}
 	}
-	return check.First(s.isAbsent(ctx, missing), s.set(ctx, missing, value(1)), s.readsAs(ctx, missing, value(1)))
+	return check.First(s.expectAbsent(ctx, missing), s.set(ctx, missing, value(1)), s.expectValue(ctx, missing, value(1)))
 }
 
-// onePhase: a transaction committed by its only request.
+// onePhase checks that a 1PC prewrite alone commits a transaction.
 func (s suite) onePhase(ctx context.Context) error {
 	txn, err := s.abandon(ctx, "one-phase", 3)
 	if err != nil {
 		return err
 	}
-	resp, err := txn.prewriteAs(ctx, short, func(request *kvrpcpb.PrewriteRequest) { request.TryOnePc = true })
+	resp, err := txn.prewriteWith(ctx, shortTTL, func(request *kvrpcpb.PrewriteRequest) { request.TryOnePc = true })
 	if err != nil {
 		return err
 	}
 	if resp.OnePcCommitTs == 0 {
-		return errors.New("the server declines one-phase commit")
+		return errors.New("the server rejected one-phase commit")
 	}
 	for i := range txn.keys {
-		if err := s.readsAs(ctx, txn.keys[i], txn.values[i]); err != nil {
+		if err := s.expectValue(ctx, txn.keys[i], txn.values[i]); err != nil {
 			return err
 		}
 	}
@@ -205,15 +206,15 @@ func (s suite) deadWithManyLocks(ctx context.Context) error {
 		return err
 	}
 	txn, err := s.abandon(ctx, "many", count)
-	if err := check.First(err, txn.prewrite(ctx, short)); err != nil {
+	if err := check.First(err, txn.prewrite(ctx, shortTTL)); err != nil {
 		return err
 	}
-	time.Sleep(2 * short)
+	time.Sleep(2 * shortTTL)
 	reader, err := s.client.Begin()
 	if err != nil {
 		return err
 	}
-	found, err := reader.Iter(keys[0], after("many"))
+	found, err := reader.Iter(keys[0], rangeEnd("many"))
 	if err != nil {
 		return err
 	}
@@ -226,16 +227,16 @@ func (s suite) deadWithManyLocks(ctx context.Context) error {
 
 func (s suite) heartbeat(ctx context.Context) error {
 	txn, err := s.abandon(ctx, "heartbeat", 2)
-	if err := check.First(err, txn.prewrite(ctx, short)); err != nil {
+	if err := check.First(err, txn.prewrite(ctx, shortTTL)); err != nil {
 		return err
 	}
-	for _, step := range []struct{ advised, want time.Duration }{{long, long}, {short, long}} {
+	for _, step := range []struct{ advised, want time.Duration }{{longTTL, longTTL}, {shortTTL, longTTL}} {
 		got, err := txn.heartbeat(ctx, step.advised)
 		if err := check.First(err, check.Equal("lifetime", step.want, got)); err != nil {
 			return err
 		}
 	}
-	time.Sleep(2 * short)
+	time.Sleep(2 * shortTTL)
 	now, err := s.client.GetTimestamp(ctx)
 	if err != nil {
 		return err
@@ -245,7 +246,7 @@ func (s suite) heartbeat(ctx context.Context) error {
 		return err
 	}
 	if status.Error != nil || status.LockTtl == 0 {
-		return fmt.Errorf("a lock kept alive is gone: %v", status)
+		return fmt.Errorf("the lock expired despite the heartbeat: %v", status)
 	}
-	return check.First(txn.finish(ctx), s.readsAs(ctx, txn.keys[1], txn.values[1]))
+	return check.First(txn.finish(ctx), s.expectValue(ctx, txn.keys[1], txn.values[1]))
 }

@@ -18,34 +18,34 @@ import (
 
 // RunPessimistic drives pessimistic transactions against the cluster whose PD is at pd.
 func RunPessimistic(pd string, api revision.API, rev revision.Revision) int {
-	var list check.List
+	var runner check.Runner
 	client, err := rev.ConnectTxn(pd, api)
-	list.Run("connect", func(context.Context) error { return err })
+	runner.Run("connect", func(context.Context) error { return err })
 	if err != nil {
-		return list.ExitCode()
+		return runner.ExitCode()
 	}
 	defer client.Close()
 	s := suite{client: client, rev: rev}
-	list.Run("locked-values", s.lockedValues)
-	list.Run("locked-existence", s.lockedExistence)
-	list.Run("insert-of-an-existing-key-fails-at-the-lock", s.lockedInsert)
-	list.Run("readers-pass-a-lock", s.readersPassPessimisticLock)
-	list.Run("pessimistic-commit-modes", s.pessimisticCommitModes)
-	list.Run("rollback-frees-the-keys", s.pessimisticRollback)
-	list.Run("no-wait", s.noWait)
-	list.Run("wait-timeout", s.waitTimeout)
-	list.Run("woken-when-the-lock-is-free", s.wokenByCommit)
-	list.Run("no-lost-update-on-one-key", s.contendedCounter)
-	list.Run("deadlock-has-one-victim", s.deadlock)
-	list.Run("dead-before-prewrite-leaves-nothing", s.deadWithPessimisticLocks)
-	list.Run("dead-pessimistic-async-commit-is-committed", s.deadPessimisticAsyncCommit)
-	list.Run("one-phase-commit-removes-the-locks", s.pessimisticOnePhase)
-	list.Run("heartbeat-keeps-a-pessimistic-lock-alive", s.pessimisticHeartbeat)
-	return list.ExitCode()
+	runner.Run("locked-values", s.lockedValues)
+	runner.Run("locked-existence", s.lockedExistence)
+	runner.Run("insert-of-an-existing-key-fails-at-the-lock", s.lockedInsert)
+	runner.Run("readers-pass-a-lock", s.readersPassPessimisticLock)
+	runner.Run("pessimistic-commit-modes", s.pessimisticCommitModes)
+	runner.Run("rollback-frees-the-keys", s.pessimisticRollback)
+	runner.Run("no-wait", s.noWait)
+	runner.Run("wait-timeout", s.waitTimeout)
+	runner.Run("woken-when-the-lock-is-free", s.wokenByCommit)
+	runner.Run("no-lost-update-on-one-key", s.contendedCounter)
+	runner.Run("deadlock-has-one-victim", s.deadlock)
+	runner.Run("dead-before-prewrite-leaves-nothing", s.deadWithPessimisticLocks)
+	runner.Run("dead-pessimistic-async-commit-is-committed", s.deadPessimisticAsyncCommit)
+	runner.Run("one-phase-commit-removes-the-locks", s.pessimisticOnePhase)
+	runner.Run("heartbeat-keeps-a-pessimistic-lock-alive", s.pessimisticHeartbeat)
+	return runner.ExitCode()
 }
 
-// locked begins a pessimistic transaction that holds keys.
-func (s suite) locked(ctx context.Context, keys ...[]byte) (*transaction.KVTxn, error) {
+// beginAndLock begins a pessimistic transaction and locks keys.
+func (s suite) beginAndLock(ctx context.Context, keys ...[]byte) (*transaction.KVTxn, error) {
 	txn, err := locking.Begin(s.client)
 	if err != nil {
 		return nil, err
@@ -56,8 +56,8 @@ func (s suite) locked(ctx context.Context, keys ...[]byte) (*transaction.KVTxn, 
 	return txn, nil
 }
 
-// isFree acquires a lock without waiting and releases it.
-func (s suite) isFree(ctx context.Context, keys ...[]byte) error {
+// expectUnlocked locks the keys without waiting, and then releases them.
+func (s suite) expectUnlocked(ctx context.Context, keys ...[]byte) error {
 	txn, err := locking.Begin(s.client)
 	if err != nil {
 		return err
@@ -66,9 +66,9 @@ func (s suite) isFree(ctx context.Context, keys ...[]byte) error {
 	return check.First(err, txn.Rollback())
 }
 
-// isLocked checks that another transaction holds the key's lock.
-func (s suite) isLocked(ctx context.Context, name []byte) error {
-	if err := s.isFree(ctx, name); !errors.Is(err, tikverr.ErrLockAcquireFailAndNoWaitSet) {
+// expectLocked checks that another transaction holds the key's lock.
+func (s suite) expectLocked(ctx context.Context, name []byte) error {
+	if err := s.expectUnlocked(ctx, name); !errors.Is(err, tikverr.ErrLockAcquireFailAndNoWaitSet) {
 		return fmt.Errorf("a request for the locked key %q: want a rejection, got %v", name, err)
 	}
 	return nil
@@ -101,11 +101,11 @@ func (s suite) lockedValues(ctx context.Context) error {
 		check.Bytes("third", values[2], got[string(keys[2])]),
 		txn.Set(keys[1], value(101)),
 		txn.Commit(ctx),
-		s.readsAs(ctx, keys[1], value(101)),
+		s.expectValue(ctx, keys[1], value(101)),
 		// Locked, but not written.
-		s.readsAs(ctx, keys[0], values[0]),
-		s.isAbsent(ctx, missing),
-		s.isFree(ctx, append(keys, missing)...))
+		s.expectValue(ctx, keys[0], values[0]),
+		s.expectAbsent(ctx, missing),
+		s.expectUnlocked(ctx, append(keys, missing)...))
 }
 
 func (s suite) lockedExistence(ctx context.Context) error {
@@ -161,7 +161,7 @@ func (s suite) lockedInsert(ctx context.Context) error {
 			return err
 		}
 	}
-	return check.First(s.readsAs(ctx, keys[0], values[0]), s.readsAs(ctx, key("locked-insert", 9), value(7)))
+	return check.First(s.expectValue(ctx, keys[0], values[0]), s.expectValue(ctx, key("locked-insert", 9), value(7)))
 }
 
 func (s suite) readersPassPessimisticLock(ctx context.Context) error {
@@ -169,16 +169,16 @@ func (s suite) readersPassPessimisticLock(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	txn, err := s.locked(ctx, keys...)
+	txn, err := s.beginAndLock(ctx, keys...)
 	if err != nil {
 		return err
 	}
-	began := time.Now()
-	if err := check.First(s.readsAs(ctx, keys[0], values[0]), s.readsAs(ctx, keys[1], values[1])); err != nil {
+	startedAt := time.Now()
+	if err := check.First(s.expectValue(ctx, keys[0], values[0]), s.expectValue(ctx, keys[1], values[1])); err != nil {
 		return err
 	}
-	if took := time.Since(began); took > time.Second {
-		return fmt.Errorf("readers waited %s for a pessimistic lock", took)
+	if elapsed := time.Since(startedAt); elapsed > time.Second {
+		return fmt.Errorf("readers waited %s for a pessimistic lock", elapsed)
 	}
 	return txn.Rollback()
 }
@@ -189,7 +189,7 @@ func (s suite) pessimisticCommitModes(ctx context.Context) error {
 		asyncCommit, onePC bool
 	}{{"two-phase", false, false}, {"async-commit", true, false}, {"one-phase", false, true}, {"both", true, true}} {
 		names := [][]byte{key("pessimistic-modes", 2*i), key("pessimistic-modes", 2*i+1)}
-		txn, err := s.locked(ctx, names...)
+		txn, err := s.beginAndLock(ctx, names...)
 		if err != nil {
 			return fmt.Errorf("%s: %w", mode.name, err)
 		}
@@ -199,23 +199,23 @@ func (s suite) pessimisticCommitModes(ctx context.Context) error {
 			txn.Set(names[0], value(i)),
 			txn.Set(names[1], value(i)),
 			txn.Commit(ctx),
-			s.readsAs(ctx, names[0], value(i)),
-			s.readsAs(ctx, names[1], value(i)),
-			// The locks of the second phase may not be removed yet, so this one waits.
-			s.increments(ctx, names[0])); err != nil {
+			s.expectValue(ctx, names[0], value(i)),
+			s.expectValue(ctx, names[1], value(i)),
+			// The locks may not have been released yet by the commit phase, so this transaction waits for them.
+			s.lockAndWrite(ctx, names[0])); err != nil {
 			return fmt.Errorf("%s: %w", mode.name, err)
 		}
 	}
 	return nil
 }
 
-// increments locks a key and writes it once more.
-func (s suite) increments(ctx context.Context, name []byte) error {
-	txn, err := s.locked(ctx, name)
+// lockAndWrite locks a key, overwrites it and commits.
+func (s suite) lockAndWrite(ctx context.Context, name []byte) error {
+	txn, err := s.beginAndLock(ctx, name)
 	if err != nil {
 		return err
 	}
-	return check.First(txn.Set(name, value(1000)), txn.Commit(ctx), s.readsAs(ctx, name, value(1000)))
+	return check.First(txn.Set(name, value(1000)), txn.Commit(ctx), s.expectValue(ctx, name, value(1000)))
 }
 
 func (s suite) pessimisticRollback(ctx context.Context) error {
@@ -223,15 +223,15 @@ func (s suite) pessimisticRollback(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	txn, err := s.locked(ctx, keys...)
+	txn, err := s.beginAndLock(ctx, keys...)
 	if err != nil {
 		return err
 	}
 	return check.First(
 		txn.Set(keys[0], value(9)),
 		txn.Rollback(),
-		s.isFree(ctx, keys...),
-		s.readsAs(ctx, keys[0], values[0]))
+		s.expectUnlocked(ctx, keys...),
+		s.expectValue(ctx, keys[0], values[0]))
 }
 
 func (s suite) deadWithPessimisticLocks(ctx context.Context) error {
@@ -240,28 +240,28 @@ func (s suite) deadWithPessimisticLocks(ctx context.Context) error {
 		return err
 	}
 	txn, err := s.abandon(ctx, "dead-locks", 3)
-	if err := check.First(err, txn.lock(ctx, short)); err != nil {
+	if err := check.First(err, txn.lock(ctx, shortTTL)); err != nil {
 		return err
 	}
-	if err := s.isLocked(ctx, keys[1]); err != nil {
+	if err := s.expectLocked(ctx, keys[1]); err != nil {
 		return err
 	}
-	time.Sleep(2 * short)
+	time.Sleep(2 * shortTTL)
 	return check.First(
-		s.increments(ctx, keys[1]),
-		s.increments(ctx, keys[0]),
-		s.readsAs(ctx, keys[2], values[2]))
+		s.lockAndWrite(ctx, keys[1]),
+		s.lockAndWrite(ctx, keys[0]),
+		s.expectValue(ctx, keys[2], values[2]))
 }
 
-// deadPessimisticAsyncCommit: the client is gone between prewrite and commit. With every key prewritten the
-// transaction counts as committed.
+// deadPessimisticAsyncCommit simulates a client crash between prewrite and commit. All keys are prewritten, so the
+// transaction is committed.
 func (s suite) deadPessimisticAsyncCommit(ctx context.Context) error {
 	txn, err := s.abandon(ctx, "pessimistic-async", 4)
-	if err := check.First(err, txn.lock(ctx, short)); err != nil {
+	if err := check.First(err, txn.lock(ctx, shortTTL)); err != nil {
 		return err
 	}
-	resp, err := txn.prewriteAs(ctx, short, func(request *kvrpcpb.PrewriteRequest) {
-		txn.offerLocks(request)
+	resp, err := txn.prewriteWith(ctx, shortTTL, func(request *kvrpcpb.PrewriteRequest) {
+		txn.markPessimistic(request)
 		request.UseAsyncCommit = true
 		request.Secondaries = txn.keys[1:]
 	})
@@ -269,66 +269,66 @@ func (s suite) deadPessimisticAsyncCommit(ctx context.Context) error {
 		return err
 	}
 	if resp.MinCommitTs == 0 {
-		return errors.New("the server declines async commit")
+		return errors.New("the server rejected async commit")
 	}
-	time.Sleep(2 * short)
+	time.Sleep(2 * shortTTL)
 	for i := len(txn.keys) - 1; i >= 0; i-- {
-		if err := s.readsAs(ctx, txn.keys[i], txn.values[i]); err != nil {
+		if err := s.expectValue(ctx, txn.keys[i], txn.values[i]); err != nil {
 			return err
 		}
 	}
-	return s.isFree(ctx, txn.keys...)
+	return s.expectUnlocked(ctx, txn.keys...)
 }
 
 func (s suite) pessimisticOnePhase(ctx context.Context) error {
 	txn, err := s.abandon(ctx, "pessimistic-one-phase", 3)
-	if err := check.First(err, txn.lock(ctx, long)); err != nil {
+	if err := check.First(err, txn.lock(ctx, longTTL)); err != nil {
 		return err
 	}
-	resp, err := txn.prewriteAs(ctx, long, func(request *kvrpcpb.PrewriteRequest) {
-		txn.offerLocks(request)
+	resp, err := txn.prewriteWith(ctx, longTTL, func(request *kvrpcpb.PrewriteRequest) {
+		txn.markPessimistic(request)
 		request.TryOnePc = true
 	})
 	if err != nil {
 		return err
 	}
 	if resp.OnePcCommitTs == 0 {
-		return errors.New("the server declines one-phase commit")
+		return errors.New("the server rejected one-phase commit")
 	}
 	for i := range txn.keys {
-		if err := s.readsAs(ctx, txn.keys[i], txn.values[i]); err != nil {
+		if err := s.expectValue(ctx, txn.keys[i], txn.values[i]); err != nil {
 			return err
 		}
 	}
-	return s.isFree(ctx, txn.keys...)
+	return s.expectUnlocked(ctx, txn.keys...)
 }
 
 func (s suite) pessimisticHeartbeat(ctx context.Context) error {
 	txn, err := s.abandon(ctx, "pessimistic-heartbeat", 2)
-	if err := check.First(err, txn.lock(ctx, short)); err != nil {
+	if err := check.First(err, txn.lock(ctx, shortTTL)); err != nil {
 		return err
 	}
-	lifetime, err := txn.heartbeat(ctx, long)
-	if err := check.First(err, check.Equal("lifetime", long, lifetime)); err != nil {
+	ttl, err := txn.heartbeat(ctx, longTTL)
+	if err := check.First(err, check.Equal("lifetime", longTTL, ttl)); err != nil {
 		return err
 	}
-	time.Sleep(2 * short)
+	time.Sleep(2 * shortTTL)
 	for _, name := range txn.keys {
-		if err := s.isLocked(ctx, name); err != nil {
+		if err := s.expectLocked(ctx, name); err != nil {
 			return err
 		}
 	}
-	_, err = txn.prewriteAs(ctx, long, txn.offerLocks)
-	return check.First(err, txn.finish(ctx), s.readsAs(ctx, txn.keys[1], txn.values[1]))
+	_, err = txn.prewriteWith(ctx, longTTL, txn.markPessimistic)
+	return check.First(err, txn.finish(ctx), s.expectValue(ctx, txn.keys[1], txn.values[1]))
 }
 
 // lock takes pessimistic locks on all keys of an abandoned transaction.
-func (txn *abandoned) lock(ctx context.Context, lifetime time.Duration) error {
+func (txn *abandoned) lock(ctx context.Context, ttl time.Duration) error {
 	request := &kvrpcpb.PessimisticLockRequest{
 		PrimaryLock:  txn.keys[0],
 		StartVersion: txn.startTS,
 		ForUpdateTs:  txn.startTS,
-		LockTtl:      uint64(lifetime.Milliseconds()),
+		LockTtl:      uint64(ttl.Milliseconds()),
 		MinCommitTs:  txn.startTS + 1,
 	}
 	for _, name := range txn.keys {
@@ -341,8 +341,8 @@ func (txn *abandoned) lock(ctx context.Context, lifetime time.Duration) error {
 	return err
 }
 
-// offerLocks marks all keys of a prewrite as pessimistically locked.
-func (txn *abandoned) offerLocks(request *kvrpcpb.PrewriteRequest) {
+// markPessimistic marks all keys of a prewrite as pessimistically locked.
+func (txn *abandoned) markPessimistic(request *kvrpcpb.PrewriteRequest) {
 	request.ForUpdateTs = txn.startTS
 	txn.s.rev.SetLocked(request)
 }

@@ -15,29 +15,29 @@ import (
 	"stratakv/conformance/go-suite/locking"
 )
 
-// slow is how much later than expected something may happen on a busy machine.
-const slow = time.Second
+// slack is the extra delay that is tolerated on a busy machine.
+const slack = time.Second
 
 func (s suite) noWait(ctx context.Context) error {
 	name := key("no-wait", 1)
-	holder, err := s.locked(ctx, name)
+	holder, err := s.beginAndLock(ctx, name)
 	if err != nil {
 		return err
 	}
-	began := time.Now()
-	if err := s.isLocked(ctx, name); err != nil {
+	startedAt := time.Now()
+	if err := s.expectLocked(ctx, name); err != nil {
 		return err
 	}
-	if took := time.Since(began); took > slow {
-		return fmt.Errorf("a request that does not want to wait took %s", took)
+	if elapsed := time.Since(startedAt); elapsed > slack {
+		return fmt.Errorf("a request that does not want to wait took %s", elapsed)
 	}
-	return check.First(holder.Rollback(), s.isFree(ctx, name))
+	return check.First(holder.Rollback(), s.expectUnlocked(ctx, name))
 }
 
 func (s suite) waitTimeout(ctx context.Context) error {
 	const wait = 500 * time.Millisecond
 	name := key("timeout", 1)
-	holder, err := s.locked(ctx, name)
+	holder, err := s.beginAndLock(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -45,26 +45,26 @@ func (s suite) waitTimeout(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	began := time.Now()
+	startedAt := time.Now()
 	_, err = locking.ForUpdate(ctx, s.client, waiter, wait.Milliseconds(), name)
-	took := time.Since(began)
+	elapsed := time.Since(startedAt)
 	if !errors.Is(err, tikverr.ErrLockWaitTimeout) {
 		return fmt.Errorf("want a timeout, got %v", err)
 	}
-	if took < wait || took > wait+slow {
-		return fmt.Errorf("a wait of %s took %s", wait, took)
+	if elapsed < wait || elapsed > wait+slack {
+		return fmt.Errorf("a wait of %s took %s", wait, elapsed)
 	}
-	return check.First(waiter.Rollback(), holder.Set(name, value(1)), holder.Commit(ctx), s.readsAs(ctx, name, value(1)))
+	return check.First(waiter.Rollback(), holder.Set(name, value(1)), holder.Commit(ctx), s.expectValue(ctx, name, value(1)))
 }
 
-// wokenByCommit: the waiter gets the lock soon after the commit, and sees what was committed.
+// wokenByCommit checks that a waiter acquires the lock soon after the holder commits, and sees the committed value.
 func (s suite) wokenByCommit(ctx context.Context) error {
 	name := key("woken", 1)
 	// Less than the node's timeout of one second, after which the client would retry anyway.
-	const heldFor, wakeUpMax = 300 * time.Millisecond, 400 * time.Millisecond
+	const heldFor, maxWakeUpDelay = 300 * time.Millisecond, 400 * time.Millisecond
 	var fastest time.Duration
 	for attempt := range 5 {
-		holder, err := s.locked(ctx, name)
+		holder, err := s.beginAndLock(ctx, name)
 		if err != nil {
 			return err
 		}
@@ -92,17 +92,17 @@ func (s suite) wokenByCommit(ctx context.Context) error {
 			check.Bytes("value", value(attempt), got.values[string(name)]), waiter.Rollback()); err != nil {
 			return err
 		}
-		if took := got.at.Sub(committed); attempt == 0 || took < fastest {
-			fastest = took
+		if elapsed := got.at.Sub(committed); attempt == 0 || elapsed < fastest {
+			fastest = elapsed
 		}
 	}
-	if fastest > wakeUpMax {
+	if fastest > maxWakeUpDelay {
 		return fmt.Errorf("a waiter got its lock %s after the commit at the earliest", fastest)
 	}
 	return nil
 }
 
-// contendedCounter: many transactions add to one key concurrently. None may fail, and none may be lost.
+// contendedCounter increments one key from many concurrent transactions. None may fail, and no update may be lost.
 func (s suite) contendedCounter(ctx context.Context) error {
 	const callers, each = 16, 20
 	name := key("counter", 1)
@@ -123,7 +123,7 @@ func (s suite) contendedCounter(ctx context.Context) error {
 	}
 	group.Wait()
 	close(failures)
-	return check.First(<-failures, s.readsAs(ctx, name, strconv.AppendInt(nil, callers*each, 10)))
+	return check.First(<-failures, s.expectValue(ctx, name, strconv.AppendInt(nil, callers*each, 10)))
 }
 
 func (s suite) addOne(ctx context.Context, name []byte, mode int) error {
@@ -141,29 +141,29 @@ func (s suite) addOne(ctx context.Context, name []byte, mode int) error {
 	return check.First(err, txn.Set(name, strconv.AppendInt(nil, count+1, 10)), txn.Commit(ctx))
 }
 
-// deadlock: in a ring of transactions each waits for the next one's key. One gets a deadlock error, and the others
-// proceed.
+// deadlock creates a cycle of transactions that each wait for the next one's key. Exactly one must get a deadlock
+// error, and the others must proceed.
 func (s suite) deadlock(ctx context.Context) error {
 	for round := range 6 {
 		count := 2 + round%3
-		if err := s.ring(ctx, key(fmt.Sprintf("ring-%d", round), 0), count); err != nil {
+		if err := s.runCycle(ctx, key(fmt.Sprintf("ring-%d", round), 0), count); err != nil {
 			return fmt.Errorf("%d transactions: %w", count, err)
 		}
 	}
 	return nil
 }
 
-func (s suite) ring(ctx context.Context, prefix []byte, count int) error {
+func (s suite) runCycle(ctx context.Context, prefix []byte, count int) error {
 	nameOf := func(i int) []byte { return fmt.Appendf(nil, "%s/%d", prefix, i%count) }
 	var txns []*transaction.KVTxn
 	for i := range count {
-		txn, err := s.locked(ctx, nameOf(i))
+		txn, err := s.beginAndLock(ctx, nameOf(i))
 		if err != nil {
 			return err
 		}
 		txns = append(txns, txn)
 	}
-	began := time.Now()
+	startedAt := time.Now()
 	outcomes := make([]error, count)
 	var group sync.WaitGroup
 	for i, txn := range txns {
@@ -182,7 +182,7 @@ func (s suite) ring(ctx context.Context, prefix []byte, count int) error {
 	victims := 0
 	for i, err := range outcomes {
 		if err == nil {
-			if err := s.readsAs(ctx, nameOf(i+1), value(i)); err != nil {
+			if err := s.expectValue(ctx, nameOf(i+1), value(i)); err != nil {
 				return err
 			}
 			continue
@@ -196,8 +196,8 @@ func (s suite) ring(ctx context.Context, prefix []byte, count int) error {
 			return err
 		}
 	}
-	if took := time.Since(began); took > 2*slow {
-		return fmt.Errorf("the deadlock lasted %s", took)
+	if elapsed := time.Since(startedAt); elapsed > 2*slack {
+		return fmt.Errorf("the deadlock lasted %s", elapsed)
 	}
 	return check.Equal("victims", 1, victims)
 }

@@ -9,8 +9,8 @@ import (
 	"stratakv/conformance/go-suite/revision"
 )
 
-// scanned is more than two pages of 256 keys, so that scans are continued.
-const scanned = 700
+// scanKeyCount is more than two pages of 256 keys, so that scans need several requests.
+const scanKeyCount = 700
 
 // drain collects an iterator until its end or until more returns false.
 func drain(found revision.Iterator, more func(key []byte) bool) (keys, values [][]byte, err error) {
@@ -28,7 +28,7 @@ func drain(found revision.Iterator, more func(key []byte) bool) (keys, values []
 func always([]byte) bool { return true }
 
 func (s suite) scan(ctx context.Context) error {
-	keys, values, err := s.fill(ctx, "scan", scanned)
+	keys, values, err := s.fill(ctx, "scan", scanKeyCount)
 	if err != nil {
 		return err
 	}
@@ -37,9 +37,9 @@ func (s suite) scan(ctx context.Context) error {
 		return err
 	}
 	defer txn.Rollback()
-	for _, bounds := range [][2]int{{0, scanned}, {10, 600}, {255, 257}, {5, 5}, {699, 700}} {
-		end := after("scan")
-		if bounds[1] < scanned {
+	for _, bounds := range [][2]int{{0, scanKeyCount}, {10, 600}, {255, 257}, {5, 5}, {699, 700}} {
+		end := rangeEnd("scan")
+		if bounds[1] < scanKeyCount {
 			end = keys[bounds[1]]
 		}
 		found, err := txn.Iter(keys[bounds[0]], end)
@@ -68,7 +68,7 @@ func (s suite) scanOwnWrites(ctx context.Context) error {
 			txn.Set(key("merge", 9), []byte("new"))); err != nil {
 			return err
 		}
-		found, err := txn.Iter(keys[0], after("merge"))
+		found, err := txn.Iter(keys[0], rangeEnd("merge"))
 		if err != nil {
 			return err
 		}
@@ -85,13 +85,13 @@ func (s suite) scanKeyOnly(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	stamp, err := s.client.GetTimestamp(ctx)
+	ts, err := s.client.GetTimestamp(ctx)
 	if err != nil {
 		return err
 	}
-	snapshot := s.client.GetSnapshot(stamp)
+	snapshot := s.client.GetSnapshot(ts)
 	snapshot.SetKeyOnly(true)
-	found, err := snapshot.Iter(keys[0], after("key-only"))
+	found, err := snapshot.Iter(keys[0], rangeEnd("key-only"))
 	if err != nil {
 		return err
 	}
@@ -102,7 +102,7 @@ func (s suite) scanKeyOnly(ctx context.Context) error {
 }
 
 func (s suite) reverseScan(ctx context.Context) error {
-	keys, _, err := s.fill(ctx, "reverse", scanned)
+	keys, _, err := s.fill(ctx, "reverse", scanKeyCount)
 	if err != nil {
 		return err
 	}

@@ -14,34 +14,34 @@ import (
 	"stratakv/conformance/go-suite/revision"
 )
 
-const stalePoll = 20 * time.Millisecond
+const stalePollInterval = 20 * time.Millisecond
 
 // RunStaleReads reads older data from any replica, without contacting the leader. The cluster needs three stores.
 func RunStaleReads(pd string, rev revision.Revision) int {
-	var list check.List
+	var runner check.Runner
 	client, err := txnkv.NewClient([]string{pd})
-	list.Run("connect", func(context.Context) error { return err })
+	runner.Run("connect", func(context.Context) error { return err })
 	if err != nil {
-		return list.ExitCode()
+		return runner.ExitCode()
 	}
 	defer client.Close()
 	s := suite{client: client, rev: rev}
-	list.Run("stale-reads-of-several-stores", s.staleReads)
-	list.Run("stale-read-beside-a-newer-lock", s.staleReadOfLocked)
-	list.Run("stale-read-of-the-present-falls-back-to-the-leader", s.staleReadOfPresent)
-	return list.ExitCode()
+	runner.Run("stale-reads-of-several-stores", s.staleReads)
+	runner.Run("stale-read-beside-a-newer-lock", s.staleReadOfLocked)
+	runner.Run("stale-read-of-the-present-falls-back-to-the-leader", s.staleReadOfPresent)
+	return runner.ExitCode()
 }
 
-// staleReads: the client chooses a store for each snapshot. So followers must respond, with the old value.
+// staleReads checks that followers serve stale reads with the old value. The client picks a store for each snapshot.
 func (s suite) staleReads(ctx context.Context) error {
 	name := key("stale", 1)
-	before, err := s.overwritten(ctx, name)
+	before, err := s.writeTwice(ctx, name)
 	if err != nil {
 		return err
 	}
 	stores := map[string]bool{}
 	for len(stores) < 2 {
-		store, err := s.readsStale(ctx, before, name, value(1))
+		store, err := s.expectStaleRead(ctx, before, name, value(1))
 		if err != nil {
 			return err
 		}
@@ -54,19 +54,19 @@ func (s suite) staleReads(ctx context.Context) error {
 	return nil
 }
 
-// staleReadOfLocked: a transaction that began later may still lock the key.
+// staleReadOfLocked checks that the lock of a later transaction does not block a stale read.
 func (s suite) staleReadOfLocked(ctx context.Context) error {
 	name := key("stale", 2)
-	before, err := s.overwritten(ctx, name)
+	before, err := s.writeTwice(ctx, name)
 	if err != nil {
 		return err
 	}
-	txn, err := s.locked(ctx, name)
+	txn, err := s.beginAndLock(ctx, name)
 	if err != nil {
 		return err
 	}
 	for {
-		store, err := s.readsStale(ctx, before, name, value(1))
+		store, err := s.expectStaleRead(ctx, before, name, value(1))
 		if err != nil {
 			return err
 		}
@@ -79,8 +79,8 @@ func (s suite) staleReadOfLocked(ctx context.Context) error {
 	}
 }
 
-// staleReadOfPresent: no replica's safe timestamp has reached the present. The client sees this in the response and
-// falls back to the leader.
+// staleReadOfPresent reads at the current timestamp, which is above every replica's safe timestamp. The client must
+// fall back to the leader.
 func (s suite) staleReadOfPresent(ctx context.Context) error {
 	name := key("stale", 3)
 	if err := s.set(ctx, name, value(1)); err != nil {
@@ -90,12 +90,12 @@ func (s suite) staleReadOfPresent(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, err = s.readsStale(ctx, now, name, value(1))
+	_, err = s.expectStaleRead(ctx, now, name, value(1))
 	return err
 }
 
-// overwritten writes two values, and returns a timestamp between them.
-func (s suite) overwritten(ctx context.Context, name []byte) (uint64, error) {
+// writeTwice writes two values, and returns a timestamp between them.
+func (s suite) writeTwice(ctx context.Context, name []byte) (uint64, error) {
 	if err := s.set(ctx, name, value(1)); err != nil {
 		return 0, err
 	}
@@ -106,9 +106,9 @@ func (s suite) overwritten(ctx context.Context, name []byte) (uint64, error) {
 	return between, s.set(ctx, name, value(2))
 }
 
-// readsStale reads with a new snapshot and compares the value. It returns the address of the store that has served the read as a stale one,
-// or "" when the leader had to serve it.
-func (s suite) readsStale(ctx context.Context, at uint64, name, expected []byte) (string, error) {
+// expectStaleRead reads from a new snapshot and checks the value. It returns the address of the store that served the
+// stale read, or "" if the read fell back to the leader.
+func (s suite) expectStaleRead(ctx context.Context, at uint64, name, expected []byte) (string, error) {
 	snapshot := s.client.GetSnapshot(at)
 	snapshot.SetIsStalenessReadOnly(true)
 	store := watchStaleReads(s.rev, snapshot)
@@ -145,7 +145,7 @@ func pause(ctx context.Context, state string) error {
 	select {
 	case <-ctx.Done():
 		return fmt.Errorf("%s: %w", state, ctx.Err())
-	case <-time.After(stalePoll):
+	case <-time.After(stalePollInterval):
 		return nil
 	}
 }

@@ -14,42 +14,42 @@ import (
 
 // Run drives transactions against the cluster whose PD is at pd.
 func Run(pd string, api revision.API, rev revision.Revision) int {
-	var list check.List
+	var runner check.Runner
 	client, err := rev.ConnectTxn(pd, api)
-	list.Run("connect", func(context.Context) error { return err })
+	runner.Run("connect", func(context.Context) error { return err })
 	if err != nil {
-		return list.ExitCode()
+		return runner.ExitCode()
 	}
 	defer client.Close()
 	s := suite{client: client, rev: rev}
-	list.Run("timestamps-grow", s.timestampsGrow)
-	list.Run("set-get", s.setGet)
-	list.Run("missing-key", s.missingKey)
-	list.Run("read-own-writes", s.readOwnWrites)
-	list.Run("batch-get", s.batchGet)
-	list.Run("delete", s.delete)
-	list.Run("rollback", s.rollback)
-	list.Run("value-sizes", s.valueSizes)
-	list.Run("binary-keys", s.binaryKeys)
-	list.Run("commit-modes", s.commitModes)
-	list.Run("snapshot-at-old-timestamp", s.oldSnapshot)
-	list.Run("write-conflict-and-retry", s.writeConflict)
-	list.Run("insert-if-absent", s.insertIfAbsent)
-	list.Run("scan", s.scan)
-	list.Run("scan-merges-own-writes", s.scanOwnWrites)
-	list.Run("scan-key-only", s.scanKeyOnly)
-	list.Run("reverse-scan", s.reverseScan)
-	list.Run("large-transaction", s.largeTransaction)
-	list.Run("reader-below-lock", s.readerBelowLock)
-	list.Run("reader-passes-living-lock", s.readerPassesLivingLock)
-	list.Run("dead-before-commit-is-rolled-back", s.deadBeforeCommit)
-	list.Run("dead-after-primary-is-committed", s.deadAfterPrimary)
-	list.Run("dead-async-commit-is-committed", s.deadAsyncCommit)
-	list.Run("dead-half-way-in-async-commit-is-rolled-back", s.deadHalfWayInAsyncCommit)
-	list.Run("one-phase-commit", s.onePhase)
-	list.Run("dead-with-many-locks-scan", s.deadWithManyLocks)
-	list.Run("heartbeat-keeps-a-lock-alive", s.heartbeat)
-	return list.ExitCode()
+	runner.Run("timestamps-grow", s.timestampsGrow)
+	runner.Run("set-get", s.setGet)
+	runner.Run("missing-key", s.missingKey)
+	runner.Run("read-own-writes", s.readOwnWrites)
+	runner.Run("batch-get", s.batchGet)
+	runner.Run("delete", s.delete)
+	runner.Run("rollback", s.rollback)
+	runner.Run("value-sizes", s.valueSizes)
+	runner.Run("binary-keys", s.binaryKeys)
+	runner.Run("commit-modes", s.commitModes)
+	runner.Run("snapshot-at-old-timestamp", s.oldSnapshot)
+	runner.Run("write-conflict-and-retry", s.writeConflict)
+	runner.Run("insert-if-absent", s.insertIfAbsent)
+	runner.Run("scan", s.scan)
+	runner.Run("scan-merges-own-writes", s.scanOwnWrites)
+	runner.Run("scan-key-only", s.scanKeyOnly)
+	runner.Run("reverse-scan", s.reverseScan)
+	runner.Run("large-transaction", s.largeTransaction)
+	runner.Run("reader-below-lock", s.readerBelowLock)
+	runner.Run("reader-passes-living-lock", s.readerBypassesLiveLock)
+	runner.Run("dead-before-commit-is-rolled-back", s.deadBeforeCommit)
+	runner.Run("dead-after-primary-is-committed", s.deadAfterPrimary)
+	runner.Run("dead-async-commit-is-committed", s.deadAsyncCommit)
+	runner.Run("dead-half-way-in-async-commit-is-rolled-back", s.deadHalfWayInAsyncCommit)
+	runner.Run("one-phase-commit", s.onePhase)
+	runner.Run("dead-with-many-locks-scan", s.deadWithManyLocks)
+	runner.Run("heartbeat-keeps-a-lock-alive", s.heartbeat)
+	return runner.ExitCode()
 }
 
 type suite struct {
@@ -57,11 +57,11 @@ type suite struct {
 	rev    revision.Revision
 }
 
-// key keeps each check in a range of its own.
-func key(area string, i int) []byte { return fmt.Appendf(nil, "txn/%s/%06d", area, i) }
+// key returns the i-th key of a check. Each check uses its own key prefix.
+func key(keyPrefix string, i int) []byte { return fmt.Appendf(nil, "txn/%s/%06d", keyPrefix, i) }
 
-// after is the end of a check's range.
-func after(area string) []byte { return fmt.Appendf(nil, "txn/%s0", area) }
+// rangeEnd returns the exclusive end of a check's key range.
+func rangeEnd(keyPrefix string) []byte { return fmt.Appendf(nil, "txn/%s0", keyPrefix) }
 
 func value(i int) []byte { return fmt.Appendf(nil, "value of %d", i) }
 
@@ -82,9 +82,9 @@ func (s suite) set(ctx context.Context, key, value []byte) error {
 }
 
 // fill commits count keys in one transaction and returns them with their values, in order.
-func (s suite) fill(ctx context.Context, area string, count int) (keys, values [][]byte, err error) {
+func (s suite) fill(ctx context.Context, keyPrefix string, count int) (keys, values [][]byte, err error) {
 	for i := range count {
-		keys = append(keys, key(area, i))
+		keys = append(keys, key(keyPrefix, i))
 		values = append(values, value(i))
 	}
 	return keys, values, s.write(ctx, func(txn *transaction.KVTxn) error {
@@ -97,8 +97,8 @@ func (s suite) fill(ctx context.Context, area string, count int) (keys, values [
 	})
 }
 
-// readsAs reads in a transaction of its own.
-func (s suite) readsAs(ctx context.Context, key, want []byte) error {
+// expectValue checks the value of a key in a new transaction.
+func (s suite) expectValue(ctx context.Context, key, want []byte) error {
 	txn, err := s.client.Begin()
 	if err != nil {
 		return err
@@ -110,16 +110,16 @@ func (s suite) readsAs(ctx context.Context, key, want []byte) error {
 	return check.First(check.Bytes(fmt.Sprintf("get %q", key), want, got), txn.Rollback())
 }
 
-// isAbsent reads in a transaction of its own.
-func (s suite) isAbsent(ctx context.Context, key []byte) error {
+// expectAbsent checks in a new transaction that a key does not exist.
+func (s suite) expectAbsent(ctx context.Context, key []byte) error {
 	txn, err := s.client.Begin()
 	if err != nil {
 		return err
 	}
-	return check.First(s.isAbsentIn(ctx, txn, key), txn.Rollback())
+	return check.First(s.expectAbsentIn(ctx, txn, key), txn.Rollback())
 }
 
-func (s suite) isAbsentIn(ctx context.Context, txn *transaction.KVTxn, key []byte) error {
+func (s suite) expectAbsentIn(ctx context.Context, txn *transaction.KVTxn, key []byte) error {
 	got, err := s.rev.Get(ctx, txn, key)
 	if err == nil {
 		return fmt.Errorf("get %q: want nothing, got %d bytes", key, len(got))

@@ -19,17 +19,17 @@ type abandoned struct {
 	values [][]byte
 }
 
-func (s suite) abandon(ctx context.Context, area string, count int) (*abandoned, error) {
+func (s suite) abandon(ctx context.Context, keyPrefix string, count int) (*abandoned, error) {
 	startTS, err := s.client.GetTimestamp(ctx)
 	txn := &abandoned{s: s, startTS: startTS}
 	for i := range count {
-		txn.keys = append(txn.keys, key(area, i))
+		txn.keys = append(txn.keys, key(keyPrefix, i))
 		txn.values = append(txn.values, fmt.Appendf(nil, "abandoned %d", i))
 	}
 	return txn, err
 }
 
-// send needs keys that are in one region, which a fresh node has.
+// send sends a request to the region of the primary. All keys must be in that region, as they are on a fresh node.
 func send[Response any](ctx context.Context, txn *abandoned, kind tikvrpc.CmdType, request any) (Response, error) {
 	var none Response
 	backoff := tikv.NewBackofferWithVars(ctx, 20000, nil)
@@ -52,26 +52,27 @@ func send[Response any](ctx context.Context, txn *abandoned, kind tikvrpc.CmdTyp
 	return response, nil
 }
 
-func (txn *abandoned) prewrite(ctx context.Context, lifetime time.Duration) error {
-	_, err := txn.prewriteAs(ctx, lifetime, func(*kvrpcpb.PrewriteRequest) {})
+func (txn *abandoned) prewrite(ctx context.Context, ttl time.Duration) error {
+	_, err := txn.prewriteWith(ctx, ttl, func(*kvrpcpb.PrewriteRequest) {})
 	return err
 }
 
-// prewriteAs lets offer request async or one-phase commit; the response shows what the server accepted.
-func (txn *abandoned) prewriteAs(
-	ctx context.Context, lifetime time.Duration, offer func(*kvrpcpb.PrewriteRequest),
+// prewriteWith prewrites all keys. customize may request async commit or 1PC; the response shows what the server
+// accepted.
+func (txn *abandoned) prewriteWith(
+	ctx context.Context, ttl time.Duration, customize func(*kvrpcpb.PrewriteRequest),
 ) (*kvrpcpb.PrewriteResponse, error) {
 	request := &kvrpcpb.PrewriteRequest{
 		PrimaryLock:  txn.keys[0],
 		StartVersion: txn.startTS,
-		LockTtl:      uint64(lifetime.Milliseconds()),
+		LockTtl:      uint64(ttl.Milliseconds()),
 		TxnSize:      uint64(len(txn.keys)),
 		MinCommitTs:  txn.startTS + 1,
 	}
 	for i := range txn.keys {
 		request.Mutations = append(request.Mutations, &kvrpcpb.Mutation{Op: kvrpcpb.Op_Put, Key: txn.keys[i], Value: txn.values[i]})
 	}
-	offer(request)
+	customize(request)
 	response, err := send[*kvrpcpb.PrewriteResponse](ctx, txn, tikvrpc.CmdPrewrite, request)
 	if err == nil && len(response.Errors) > 0 {
 		err = fmt.Errorf("prewrite: %v", response.Errors)
@@ -90,9 +91,9 @@ func (txn *abandoned) commit(ctx context.Context, commitTS uint64, keys ...[]byt
 }
 
 // heartbeat returns the resulting TTL.
-func (txn *abandoned) heartbeat(ctx context.Context, lifetime time.Duration) (time.Duration, error) {
+func (txn *abandoned) heartbeat(ctx context.Context, ttl time.Duration) (time.Duration, error) {
 	response, err := send[*kvrpcpb.TxnHeartBeatResponse](ctx, txn, tikvrpc.CmdTxnHeartBeat, &kvrpcpb.TxnHeartBeatRequest{
-		PrimaryLock: txn.keys[0], StartVersion: txn.startTS, AdviseLockTtl: uint64(lifetime.Milliseconds()),
+		PrimaryLock: txn.keys[0], StartVersion: txn.startTS, AdviseLockTtl: uint64(ttl.Milliseconds()),
 	})
 	if err != nil {
 		return 0, err

@@ -9,7 +9,7 @@ import (
 	"hash/fnv"
 )
 
-// Shape of the table: what go-ycsb was configured to load with data integrity on and hashed insert order.
+// Shape describes the table that go-ycsb loaded, with data integrity enabled and hashed insert order.
 type Shape struct {
 	Table       string
 	RecordCount int
@@ -31,7 +31,8 @@ func rowName(record int) string {
 	return fmt.Sprintf("user%d", signed)
 }
 
-// fieldContent is a chain: name and field, then repeatedly a colon and the hash of all before it, cut to size.
+// fieldContent returns the deterministic value that go-ycsb writes: the row name and field, then repeatedly a colon and
+// the hash of the content so far, truncated to size.
 func fieldContent(name string, field, size int) []byte {
 	content := fmt.Appendf(nil, "%s:field%d", name, field)
 	for len(content) < size {
@@ -54,11 +55,11 @@ func checkRow(shape Shape, name string, row []byte) error {
 	seen := make([]bool, shape.FieldCount)
 	rest := row
 	for len(rest) > 0 {
-		column, afterColumn, err := tagged(rest, tagNumber)
+		column, afterColumn, err := readTagged(rest, tagNumber)
 		if err != nil {
 			return err
 		}
-		length, afterLength, err := tagged(afterColumn, tagBytes)
+		length, afterLength, err := readTagged(afterColumn, tagBytes)
 		if err != nil {
 			return err
 		}
@@ -74,15 +75,15 @@ func checkRow(shape Shape, name string, row []byte) error {
 		}
 		rest = afterLength[length:]
 	}
-	for column, there := range seen {
-		if !there {
+	for column, present := range seen {
+		if !present {
 			return fmt.Errorf("field %d is missing", column)
 		}
 	}
 	return nil
 }
 
-func tagged(from []byte, tag byte) (number int64, rest []byte, err error) {
+func readTagged(from []byte, tag byte) (number int64, rest []byte, err error) {
 	if len(from) == 0 || from[0] != tag {
 		return 0, nil, fmt.Errorf("want tag %d at % x", tag, from[:min(len(from), 8)])
 	}

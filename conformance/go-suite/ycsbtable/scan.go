@@ -27,9 +27,9 @@ func Run(pd, mode string, api revision.API, rev revision.Revision, shape Shape) 
 			return scanRaw(ctx, client, start, end, each)
 		}
 	}
-	var list check.List
-	list.Run("every-row", func(ctx context.Context) error { return verify(ctx, pd, scan, shape) })
-	return list.ExitCode()
+	var runner check.Runner
+	runner.Run("every-row", func(ctx context.Context) error { return verify(ctx, pd, scan, shape) })
+	return runner.ExitCode()
 }
 
 type scanner func(ctx context.Context, pd string, start, end []byte, each func(key, row []byte) error) error
@@ -53,7 +53,7 @@ func verify(ctx context.Context, pd string, scan scanner, shape Shape) error {
 		previous = bytes.Clone(key)
 		name := string(key[len(prefix):])
 		if !expected[name] {
-			return fmt.Errorf("row %q should not be there", key)
+			return fmt.Errorf("row %q is unexpected", key)
 		}
 		rows++
 		if err := checkRow(shape, name, row); err != nil {

@@ -7,22 +7,22 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 
-use crate::data::{Splitmix32, of_kind};
+use crate::data::{Splitmix32, generate};
 use crate::entry::encode_entry;
 use crate::store::{Change, Options, Store};
 
-/// As in a node: 20 bytes below one key.
+/// Key of the per-region Raft state. As in a real node, its value has `STATE_BYTES` bytes.
 const STATE_KEY: &[u8] = b"R";
 const STATE_BYTES: usize = 20;
-/// Number of distinct payloads that entries cycle through: more than any batch or block of a peer holds.
-const POOL_COUNT: usize = 4096;
+/// Number of distinct payloads. It exceeds what one batch or block of any compared engine holds.
+const PAYLOAD_POOL_SIZE: usize = 4096;
 
 struct Load {
     regions: u64,
     writers: u64,
     entry_bytes: usize,
     kind: String,
-    entries_max: u32,
+    max_entries: u32,
     seed: u32,
     warmup: Duration,
     duration: Duration,
@@ -41,7 +41,7 @@ impl Load {
             writers: 32,
             entry_bytes: 256,
             kind: "incompressible".into(),
-            entries_max: 4,
+            max_entries: 4,
             seed: 1,
             warmup: Duration::ZERO,
             duration: Duration::from_secs(1),
@@ -59,7 +59,7 @@ impl Load {
                 "writers" => load.writers = number()?,
                 "entry-bytes" => load.entry_bytes = number()? as usize,
                 "kind" => load.kind = value.into(),
-                "entries-max" => load.entries_max = number()? as u32,
+                "entries-max" => load.max_entries = number()? as u32,
                 "seed" => load.seed = number()? as u32,
                 "warmup-ms" => load.warmup = Duration::from_millis(number()?),
                 "duration-ms" => load.duration = Duration::from_millis(number()?),
@@ -80,7 +80,7 @@ impl Load {
 
 /// One awaited write: its scheduled start time and its latency from then.
 struct Sample {
-    intended: Instant,
+    scheduled_start: Instant,
     elapsed: Duration,
 }
 
@@ -101,37 +101,38 @@ pub fn run<S: Store>(mode: &str, dir: &Path, settings: &[&str], output: &mut imp
 }
 
 fn drive<S: Store>(dir: &Path, load: &Load) -> Result<String, String> {
-    let pool: Vec<Vec<u8>> = (0..POOL_COUNT as u32)
-        .map(|at| of_kind(&load.kind, load.seed.wrapping_add(at), load.entry_bytes))
+    let pool: Vec<Vec<u8>> = (0..PAYLOAD_POOL_SIZE as u32)
+        .map(|at| generate(&load.kind, load.seed.wrapping_add(at), load.entry_bytes))
         .collect::<Result<_, _>>()?;
     let store = S::open(dir, &load.options)?;
-    let lasts: Vec<AtomicU64> = (0..load.regions).map(|_| AtomicU64::new(0)).collect();
+    let last_indexes: Vec<AtomicU64> = (0..load.regions).map(|_| AtomicU64::new(0)).collect();
     let stopped = AtomicBool::new(false);
     let purges = Mutex::new(Vec::<(Instant, Instant)>::new());
 
     let begin = Instant::now();
-    let counted_from = begin + load.warmup;
-    let end = counted_from + load.duration;
+    let measured_from = begin + load.warmup;
+    let end = measured_from + load.duration;
     let mut usage_before = Usage::default();
     let mut results = vec![];
     scope(|threads| -> Result<(), String> {
-        let (store, pool, lasts, stopped, purges) = (&store, &pool, &lasts, &stopped, &purges);
+        let (store, pool, last_indexes, stopped, purges) = (&store, &pool, &last_indexes, &stopped, &purges);
         let writers: Vec<_> = (0..load.writers)
             .map(|writer| {
-                threads.spawn(move || write_until(store, load, pool, lasts, writer, begin, counted_from, end))
+                threads.spawn(move || write_until(store, load, pool, last_indexes, writer, begin, measured_from, end))
             })
             .collect();
-        let compactor = threads
-            .spawn(move || every(load.compact_every, stopped, || compact(store, lasts, 0..load.regions, load.keep)));
+        let compactor = threads.spawn(move || {
+            every(load.compact_every, stopped, || compact(store, last_indexes, 0..load.regions, load.keep))
+        });
         let purger = threads.spawn(move || {
             every(load.purge_every, stopped, || {
                 let from = Instant::now();
                 let regions = store.purge()?;
                 purges.lock().unwrap().push((from, Instant::now()));
-                compact(store, lasts, regions.into_iter().map(|id| id - 1), load.keep)
+                compact(store, last_indexes, regions.into_iter().map(|id| id - 1), load.keep)
             })
         });
-        sleep(counted_from.saturating_duration_since(Instant::now()));
+        sleep(measured_from.saturating_duration_since(Instant::now()));
         usage_before = Usage::now()?;
         for writer in writers {
             results.push(writer.join().map_err(|_| "a writer panicked")??);
@@ -144,19 +145,19 @@ fn drive<S: Store>(dir: &Path, load: &Load) -> Result<String, String> {
     drop(store);
     let usage_closed = Usage::now()?;
 
-    let purges: Vec<_> = purges.into_inner().unwrap().into_iter().filter(|&(_, done)| done > counted_from).collect();
+    let purges: Vec<_> = purges.into_inner().unwrap().into_iter().filter(|&(_, done)| done > measured_from).collect();
     let mut latencies: Vec<Duration> = vec![];
     let mut pause = Duration::ZERO;
     for sample in results.iter().flat_map(|result| &result.samples) {
         latencies.push(sample.elapsed);
-        let finished = sample.intended + sample.elapsed;
-        if purges.iter().any(|&(from, done)| sample.intended < done && finished > from) {
+        let finished = sample.scheduled_start + sample.elapsed;
+        if purges.iter().any(|&(from, done)| sample.scheduled_start < done && finished > from) {
             pause = pause.max(sample.elapsed);
         }
     }
     latencies.sort_unstable();
-    let at = |share: f64| {
-        let rank = ((latencies.len() as f64 * share).ceil() as usize).clamp(1, latencies.len().max(1));
+    let at = |fraction: f64| {
+        let rank = ((latencies.len() as f64 * fraction).ceil() as usize).clamp(1, latencies.len().max(1));
         latencies.get(rank - 1).map_or(0.0, |latency| latency.as_secs_f64() * 1e3)
     };
     Ok(format!(
@@ -179,30 +180,30 @@ fn write_until<S: Store>(
     store: &S,
     load: &Load,
     pool: &[Vec<u8>],
-    lasts: &[AtomicU64],
+    last_indexes: &[AtomicU64],
     writer: u64,
     begin: Instant,
-    counted_from: Instant,
+    measured_from: Instant,
     end: Instant,
 ) -> Result<WriterResult, String> {
     let mut random = Splitmix32::new(load.seed.wrapping_add(writer as u32));
-    // Each writer has regions of its own: one region's writes have an order.
+    // Each writer has its own regions, because the writes of one region must be ordered.
     let own_count = (load.regions - writer).div_ceil(load.writers);
     let mut result = WriterResult::default();
     for round in 0.. {
-        let intended = match load.rate {
+        let scheduled_start = match load.rate {
             None => Instant::now(),
             Some(rate) => begin + Duration::from_secs_f64((round * load.writers + writer) as f64 / rate),
         };
-        sleep(intended.saturating_duration_since(Instant::now()));
+        sleep(scheduled_start.saturating_duration_since(Instant::now()));
         if Instant::now() >= end {
             return Ok(result);
         }
-        let region = writer + load.writers * (u64::from(random.draw()) % own_count);
-        let count = 1 + u64::from(random.draw() % load.entries_max);
-        let first = lasts[region as usize].load(Ordering::Relaxed) + 1;
+        let region = writer + load.writers * (u64::from(random.next_u32()) % own_count);
+        let count = 1 + u64::from(random.next_u32() % load.max_entries);
+        let first = last_indexes[region as usize].load(Ordering::Relaxed) + 1;
         let entries: Vec<Vec<u8>> = (first..first + count)
-            .map(|index| encode_entry(6, index, &pool[random.draw() as usize % POOL_COUNT]))
+            .map(|index| encode_entry(6, index, &pool[random.next_u32() as usize % PAYLOAD_POOL_SIZE]))
             .collect();
         let mut state = vec![0; STATE_BYTES];
         state[..8].copy_from_slice(&(first + count - 1).to_le_bytes());
@@ -212,10 +213,12 @@ fn write_until<S: Store>(
             Change::Put { region: region + 1, key: STATE_KEY.to_vec(), value: state },
         ];
         store.write(changes, true)?;
-        lasts[region as usize].store(first + count - 1, Ordering::Relaxed);
+        last_indexes[region as usize].store(first + count - 1, Ordering::Relaxed);
         let finished = Instant::now();
-        if finished >= counted_from && finished < end {
-            result.samples.push(Sample { intended, elapsed: finished.saturating_duration_since(intended) });
+        if finished >= measured_from && finished < end {
+            result
+                .samples
+                .push(Sample { scheduled_start, elapsed: finished.saturating_duration_since(scheduled_start) });
             result.user_bytes += user_bytes as u64;
         }
     }
@@ -225,14 +228,14 @@ fn write_until<S: Store>(
 /// Like a node: one unsynced batch for all regions.
 fn compact<S: Store>(
     store: &S,
-    lasts: &[AtomicU64],
+    last_indexes: &[AtomicU64],
     regions: impl IntoIterator<Item = u64>,
     keep: u64,
 ) -> Result<(), String> {
     let changes: Vec<Change> = regions
         .into_iter()
         .filter_map(|region| {
-            let last = lasts.get(region as usize)?.load(Ordering::Relaxed);
+            let last = last_indexes.get(region as usize)?.load(Ordering::Relaxed);
             (last > keep).then_some(Change::Compact { region: region + 1, index: last - keep + 1 })
         })
         .collect();
@@ -268,7 +271,7 @@ fn recover<S: Store>(dir: &Path, options: &Options) -> Result<String, String> {
 struct Usage {
     /// User and system time of all threads.
     cpu_seconds: f64,
-    /// What this process made the kernel send to storage.
+    /// Bytes that this process has sent to storage.
     written_bytes: u64,
 }
 

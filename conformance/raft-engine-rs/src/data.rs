@@ -1,6 +1,6 @@
 //! Generated test data: `conformance/src/raft-engine/data.ts` and the benchmark compute the same bytes.
 
-/// Splitmix with 32 bits: a counter in steps of the golden ratio, mixed by multiply and shift.
+/// The 32-bit SplitMix generator: a counter that advances by the golden ratio, mixed by multiplications and shifts.
 pub struct Splitmix32(u32);
 
 impl Splitmix32 {
@@ -8,7 +8,7 @@ impl Splitmix32 {
         Self(seed)
     }
 
-    pub fn draw(&mut self) -> u32 {
+    pub fn next_u32(&mut self) -> u32 {
         self.0 = self.0.wrapping_add(0x9e37_79b9);
         let mut mixed = self.0;
         mixed = (mixed ^ (mixed >> 16)).wrapping_mul(0x21f0_aaad);
@@ -17,27 +17,27 @@ impl Splitmix32 {
     }
 }
 
-/// Words of the JSON kind: its index is the two low bits of a draw.
+/// Values of the `state` field in JSON data, indexed by the low two bits of a random number.
 const WORDS: [&str; 4] = ["pending", "active", "suspended", "closed"];
 
-/// Each draw as four bytes, least significant first, cut to `length`.
+/// Generates `length` random bytes, writing each random number as four little-endian bytes.
 pub fn incompressible(seed: u32, length: usize) -> Vec<u8> {
     let mut random = Splitmix32::new(seed);
     let mut bytes = Vec::with_capacity(length + 3);
     while bytes.len() < length {
-        bytes.extend_from_slice(&random.draw().to_le_bytes());
+        bytes.extend_from_slice(&random.next_u32().to_le_bytes());
     }
     bytes.truncate(length);
     bytes
 }
 
-/// Records `{"id":DRAW,"state":"WORD","balance":DRAW mod 100000},` until there is enough, cut to `length`.
-/// One draw each for the identifier, the word and the balance.
+/// Generates records `{"id":N,"state":"WORD","balance":N mod 100000},`, truncated to `length`. Each record uses three
+/// random numbers: for the ID, the state and the balance.
 pub fn json(seed: u32, length: usize) -> Vec<u8> {
     let mut random = Splitmix32::new(seed);
     let mut text = String::with_capacity(length + 80);
     while text.len() < length {
-        let (id, word, balance) = (random.draw(), random.draw(), random.draw());
+        let (id, word, balance) = (random.next_u32(), random.next_u32(), random.next_u32());
         text += &format!(r#"{{"id":{id},"state":"{}","balance":{}}},"#, WORDS[word as usize & 3], balance % 100_000);
     }
     text.truncate(length);
@@ -49,7 +49,7 @@ pub fn parse(spec: &str) -> Result<Vec<u8>, String> {
     let parts: Vec<&str> = spec.split(':').collect();
     match parts.as_slice() {
         ["x", hex] => parse_hex(hex),
-        [kind, seed, length] => of_kind(
+        [kind, seed, length] => generate(
             kind,
             seed.parse().map_err(|_| format!("invalid seed: {seed}"))?,
             length.parse().map_err(|_| format!("invalid length: {length}"))?,
@@ -58,7 +58,7 @@ pub fn parse(spec: &str) -> Result<Vec<u8>, String> {
     }
 }
 
-pub fn of_kind(kind: &str, seed: u32, length: usize) -> Result<Vec<u8>, String> {
+pub fn generate(kind: &str, seed: u32, length: usize) -> Result<Vec<u8>, String> {
     match kind {
         "incompressible" => Ok(incompressible(seed, length)),
         "json" => Ok(json(seed, length)),
@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_rule_gives_what_the_other_side_computes() {
+    fn generated_data_matches_typescript() {
         assert_eq!(to_hex(&incompressible(1, 11)), "72172d5ef098e414fda10e");
         assert_eq!(to_hex(&incompressible(u32::MAX, 5)), "8a1c72eb34");
         let text = r#"{"id":1580013426,"state":"pending","balance":74333},{"id":3011703609,"state":"pending","ba"#;
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn data_is_hex_or_a_rule() {
+    fn parses_hex_and_generator_specs() {
         assert_eq!(parse("x:00ff").unwrap(), [0, 255]);
         assert_eq!(parse("json:7:3").unwrap(), b"{\"i");
         assert!(parse("x:0").is_err() && parse("noise:1:1").is_err());

@@ -21,7 +21,7 @@ impl Payload {
         Self { bytes, index, ..Self::default() }
     }
 
-    /// The index in the bytes; an impossible index if they are not an `eraftpb.Entry`.
+    /// The entry's index, or `u64::MAX` if the bytes are not an `eraftpb.Entry`.
     pub fn index(&self) -> u64 {
         self.index.unwrap_or(u64::MAX)
     }
@@ -66,7 +66,7 @@ pub fn take_varint(bytes: &mut &[u8]) -> Option<u64> {
     None
 }
 
-/// Field 3, zero when the message has none; `None` when the bytes are not a message.
+/// Returns field 3 (the index), 0 if it is absent, or `None` if the bytes are not a protobuf message.
 fn index_of(mut bytes: &[u8]) -> Option<u64> {
     let mut index = 0;
     while !bytes.is_empty() {
@@ -162,13 +162,13 @@ mod tests {
     }
 
     #[test]
-    fn bytes_that_are_no_entry_have_no_index() {
+    fn invalid_entries_have_no_index() {
         assert_eq!(Payload::new(vec![0xff; 11]).index(), u64::MAX);
         assert_eq!(Payload::new(vec![0x22, 9, 1]).index(), u64::MAX);
     }
 
     #[test]
-    fn what_is_read_is_what_was_written() {
+    fn payload_round_trips() {
         let bytes = vec![0xff, 0, 1, 2];
         let read = Payload::parse_from_bytes(&bytes).unwrap();
         assert_eq!(read.write_to_bytes().unwrap(), bytes);

@@ -1,5 +1,5 @@
-//! The raft-engine crate as a peer: it reads directories that we wrote, writes directories that we read, and is
-//! benchmarked against our engine. `conformance/README.md` says how it is run.
+//! Test programs built on the raft-engine crate. They read directories that our engine wrote, write directories that it
+//! reads, and serve as a benchmark baseline. See `conformance/README.md` for how to run them.
 
 pub mod bench;
 pub mod data;

@@ -8,7 +8,7 @@ use crate::store::{Options, Store};
 use crate::{bench, dump, script};
 
 const USAGE: &str = "dump DIR | run DIR SCRIPT | bench load|recover DIR [NAME=VALUE]...
-  dump   opens DIR (which may change it: give a copy) and prints a JSON line a region
+  dump   opens DIR (which may modify it, so pass a copy) and prints one JSON line per region
   run    executes the lines of SCRIPT, `-` for standard input, on DIR";
 
 pub fn main<S: Store>() -> ExitCode {

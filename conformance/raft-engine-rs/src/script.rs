@@ -1,4 +1,4 @@
-//! A script of operations on one directory, a line each. Changes gather until `write` sends them as one batch.
+//! A script of operations on one directory, one per line. Changes accumulate until `write` submits them as one batch.
 //!
 //! ```text
 //! open [OPTION=VALUE]...            opens, or closes and opens again; the first line
@@ -42,7 +42,7 @@ struct Runner<'a, S: Store> {
 impl<S: Store> Runner<'_, S> {
     fn step(&mut self, words: &[&str], output: &mut impl Write) -> Result<(), String> {
         if let ["open", options @ ..] = words {
-            // Closed first: the directory has one owner.
+            // Close the engine first, because only one engine can lock the directory.
             self.store = None;
             self.store = Some(S::open(self.dir, &parse_options(options)?)?);
             return Ok(());

@@ -1,8 +1,8 @@
-//! One engine as the commands use it. Each version of the crate has an implementation of its own.
+//! The engine interface that the commands use. Each version of the crate has its own implementation.
 
 use std::path::Path;
 
-/// What one write changes, in order.
+/// One change in a write batch.
 pub enum Change {
     Append { region: u64, entries: Vec<Vec<u8>> },
     Put { region: u64, key: Vec<u8>, value: Vec<u8> },
@@ -68,8 +68,8 @@ pub trait Store: Send + Sync + Sized {
     fn regions(&self) -> Vec<u64>;
     /// First and last index.
     fn span(&self, region: u64) -> Option<(u64, u64)>;
-    /// Of the indexes from `from` to `to` inclusive, in order.
+    /// Returns the entries from `from` to `to` inclusive, in order.
     fn entries(&self, region: u64, from: u64, to: u64) -> Result<Vec<Vec<u8>>, String>;
-    /// In the order of the keys.
+    /// Returns the key-value pairs of a region, in key order.
     fn pairs(&self, region: u64) -> Result<Pairs, String>;
 }

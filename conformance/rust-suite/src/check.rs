@@ -6,46 +6,46 @@ use std::future::Future;
 use std::process::ExitCode;
 use std::time::Duration;
 
-/// Bounds one check. Far above what any of them needs: it only turns a hang into a failure.
-const CHECK_TIME_MAX: Duration = Duration::from_secs(90);
+/// Timeout of one check. It is far above what any check needs, and only turns a hang into a failure.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Why a check did not pass.
 #[derive(Debug)]
-pub enum Unmet {
+pub enum CheckError {
     Failed(String),
-    /// The server declines an optional feature. The required fallback has been checked by then.
+    /// The server does not support an optional feature. The required fallback has been verified.
     Skipped(String),
 }
 
-pub type Checked<T = ()> = Result<T, Unmet>;
+pub type CheckResult<T = ()> = Result<T, CheckError>;
 
-impl From<tikv_client::Error> for Unmet {
+impl From<tikv_client::Error> for CheckError {
     fn from(error: tikv_client::Error) -> Self {
-        Unmet::Failed(format!("{error} ({error:?})"))
+        CheckError::Failed(format!("{error} ({error:?})"))
     }
 }
 
-pub fn failed<T>(reason: impl Into<String>) -> Checked<T> {
-    Err(Unmet::Failed(reason.into()))
+pub fn failed<T>(reason: impl Into<String>) -> CheckResult<T> {
+    Err(CheckError::Failed(reason.into()))
 }
 
-pub fn skipped<T>(reason: impl Into<String>) -> Checked<T> {
-    Err(Unmet::Skipped(reason.into()))
+pub fn skipped<T>(reason: impl Into<String>) -> CheckResult<T> {
+    Err(CheckError::Skipped(reason.into()))
 }
 
-/// Compares two values of one kind.
-pub fn equal<T: PartialEq + Debug>(what: &str, want: T, got: T) -> Checked {
+/// Fails the check unless the values are equal.
+pub fn equal<T: PartialEq + Debug>(what: &str, want: T, got: T) -> CheckResult {
     if want == got {
         return Ok(());
     }
-    failed(format!("{what}: want {}, got {}", shortened(&want), shortened(&got)))
+    failed(format!("{what}: want {}, got {}", truncate(&want), truncate(&got)))
 }
 
-pub fn holds(what: &str, condition: bool) -> Checked {
+pub fn ensure(what: &str, condition: bool) -> CheckResult {
     if condition { Ok(()) } else { failed(what) }
 }
 
-fn shortened(value: &impl Debug) -> String {
+fn truncate(value: &impl Debug) -> String {
     let text = format!("{value:?}");
     match text.char_indices().nth(200) {
         Some((at, _)) => format!("{}... ({} characters)", &text[..at], text.len()),
@@ -53,31 +53,31 @@ fn shortened(value: &impl Debug) -> String {
     }
 }
 
-/// Counts the outcomes of one program.
+/// Runs the checks of one program and counts their outcomes.
 #[derive(Default)]
-pub struct List {
+pub struct Runner {
     failed: u32,
     passed: u32,
 }
 
-impl List {
-    /// Runs a check in a task of its own: a panic is a failure, not the end of the program.
+impl Runner {
+    /// Runs a check in its own task, so that a panic fails the check but does not end the program.
     pub async fn run<F>(&mut self, name: &str, body: F)
     where
-        F: Future<Output = Checked> + Send + 'static,
+        F: Future<Output = CheckResult> + Send + 'static,
     {
-        let outcome = match tokio::time::timeout(CHECK_TIME_MAX, tokio::spawn(body)).await {
+        let outcome = match tokio::time::timeout(CHECK_TIMEOUT, tokio::spawn(body)).await {
             Ok(Ok(outcome)) => outcome,
             Ok(Err(panic)) => failed(format!("{panic}")),
-            Err(_) => failed(format!("timed out after {} s", CHECK_TIME_MAX.as_secs())),
+            Err(_) => failed(format!("timed out after {} s", CHECK_TIMEOUT.as_secs())),
         };
         match outcome {
             Ok(()) => {
                 self.passed += 1;
                 println!("pass {name}");
             }
-            Err(Unmet::Skipped(reason)) => println!("skip {name}: {}", one_line(&reason)),
-            Err(Unmet::Failed(reason)) => {
+            Err(CheckError::Skipped(reason)) => println!("skip {name}: {}", one_line(&reason)),
+            Err(CheckError::Failed(reason)) => {
                 self.failed += 1;
                 println!("fail {name}: {}", one_line(&reason));
             }

@@ -11,12 +11,12 @@ use tikv_client::{RawClient, TransactionClient};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::bank::Rng;
-use crate::check::{Checked, Unmet, failed};
+use crate::check::{CheckError, CheckResult, failed};
 use crate::config;
-use crate::txn_area::set;
+use crate::txn_keys::set;
 
 const CALLERS: usize = 16;
-/// How often a caller writes its own key again instead of a new one.
+/// Every this many writes, a caller overwrites an existing key instead of creating a new key.
 const OVERWRITE_EVERY: u64 = 4;
 
 /// As `contentOf` of `go-suite/journal`.
@@ -38,7 +38,7 @@ enum Target {
 }
 
 impl Target {
-    async fn open(pd: &str, mode: &str) -> Checked<Target> {
+    async fn open(pd: &str, mode: &str) -> CheckResult<Target> {
         match mode {
             "raw" => Ok(Target::Raw(RawClient::new_with_config(vec![pd], config()).await?)),
             "txn" => Ok(Target::Txn(TransactionClient::new_with_config(vec![pd], config()).await?)),
@@ -46,7 +46,7 @@ impl Target {
         }
     }
 
-    async fn put(&self, key: &str, value: Vec<u8>) -> Checked {
+    async fn put(&self, key: &str, value: Vec<u8>) -> CheckResult {
         match self {
             Target::Raw(client) => Ok(client.put(key.to_owned(), value).await?),
             Target::Txn(client) => set(client, &key.to_owned().into(), value).await,
@@ -54,10 +54,10 @@ impl Target {
     }
 }
 
-pub async fn write(pd: &str, mode: &str, path: &str) -> Checked {
+pub async fn write(pd: &str, mode: &str, path: &str) -> CheckResult {
     let target = Target::open(pd, mode).await?;
     // Not synced: only the server is killed, not the machine.
-    let journal = Arc::new(Mutex::new(File::create(path).map_err(broken)?));
+    let journal = Arc::new(Mutex::new(File::create(path).map_err(io_error)?));
     let stopped = Arc::new(AtomicBool::new(false));
     let (acknowledged, rejected) = (Arc::new(AtomicU64::new(0)), Arc::new(AtomicU64::new(0)));
     let callers: Vec<_> = (0..CALLERS)
@@ -65,8 +65,8 @@ pub async fn write(pd: &str, mode: &str, path: &str) -> Checked {
             let (target, journal, stopped) = (target.clone(), journal.clone(), stopped.clone());
             let (acknowledged, rejected) = (acknowledged.clone(), rejected.clone());
             tokio::spawn(async move {
-                // After a failure the outcome of that write is unknown: it may even arrive late. So its key is left
-                // alone.
+                // A failed write has an unknown outcome and may still be applied later, so its key is never written
+                // again.
                 let mut latest = 0;
                 for number in 1.. {
                     if stopped.load(Ordering::Relaxed) {
@@ -81,17 +81,17 @@ pub async fn write(pd: &str, mode: &str, path: &str) -> Checked {
                     if target.put(&key, content_of(&key, number)).await.is_ok() {
                         acknowledged.fetch_add(1, Ordering::Relaxed);
                         let mut file = journal.lock().expect("no caller panics while holding the journal");
-                        writeln!(file, "{key} {number}").map_err(broken)?;
+                        writeln!(file, "{key} {number}").map_err(io_error)?;
                     } else {
                         rejected.fetch_add(1, Ordering::Relaxed);
                         latest += u32::from(overwrites);
                     }
                 }
-                Checked::Ok(())
+                CheckResult::Ok(())
             })
         })
         .collect();
-    signal(SignalKind::terminate()).map_err(broken)?.recv().await;
+    signal(SignalKind::terminate()).map_err(io_error)?.recv().await;
     stopped.store(true, Ordering::Relaxed);
     for caller in callers {
         caller.await.unwrap_or_else(|panic| failed(panic.to_string()))?;
@@ -101,8 +101,8 @@ pub async fn write(pd: &str, mode: &str, path: &str) -> Checked {
     Ok(())
 }
 
-fn broken(cause: std::io::Error) -> Unmet {
-    Unmet::Failed(cause.to_string())
+fn io_error(cause: std::io::Error) -> CheckError {
+    CheckError::Failed(cause.to_string())
 }
 
 #[cfg(test)]

@@ -6,11 +6,11 @@ mod dead_clients;
 mod journal;
 mod pessimistic;
 mod raw_api;
-mod raw_area;
+mod raw_keys;
 mod raw_scans;
 mod txn_api;
-mod txn_area;
 mod txn_conflicts;
+mod txn_keys;
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -23,7 +23,8 @@ const USAGE: &str =
   txn            optimistic transactions, what dead clients leave behind, a bank
   journal-write  write until SIGTERM, and keep a journal of what was acknowledged";
 
-/// Twice the largest value that is written, and a timeout that suits a busy machine.
+/// Client configuration with a message size limit that fits the largest test values, and a timeout that suits a busy
+/// machine.
 fn config() -> Config {
     Config::default().with_grpc_max_decoding_message_size(16 << 20).with_timeout(Duration::from_secs(20))
 }

@@ -1,27 +1,27 @@
-//! Pessimistic transactions: what is locked stays as it was read, until its transaction ends.
+//! Checks pessimistic transactions: a locked key does not change until its transaction ends.
 
 use std::time::{Duration, Instant};
 
 use tikv_client::{CheckLevel, Error, Key, Transaction, TransactionClient, TransactionOptions, Value};
 
-use crate::check::{Checked, Unmet, equal, failed, holds};
-use crate::txn_area::{fill, key, reads_as, set, value};
-use crate::txn_conflicts::{gave_up_on_lock, is_conflict};
+use crate::check::{CheckError, CheckResult, ensure, equal, failed};
+use crate::txn_conflicts::{is_conflict, is_lock_timeout};
+use crate::txn_keys::{expect_value, fill, key, set, value};
 
-/// Without a panic when a failed check drops a transaction: the failure is what should be reported.
+/// Pessimistic options without the drop check, whose panic would hide the failure of a check.
 pub fn options() -> TransactionOptions {
     TransactionOptions::new_pessimistic().drop_check(CheckLevel::None)
 }
 
-async fn begin(client: &TransactionClient) -> Checked<Transaction> {
+async fn begin(client: &TransactionClient) -> CheckResult<Transaction> {
     Ok(client.begin_with_options(options()).await?)
 }
 
-/// Whether a request for locks may succeed when it is sent again: another transaction committed, or still holds the key.
-pub fn may_try_again(error: &Error) -> bool {
+/// Whether a lock request can be retried: another transaction has committed the key, or still holds its lock.
+pub fn is_retryable(error: &Error) -> bool {
     match error {
-        Error::PessimisticLockError { inner, .. } => may_try_again(inner),
-        error => gave_up_on_lock(error) || is_conflict(error),
+        Error::PessimisticLockError { inner, .. } => is_retryable(inner),
+        error => is_lock_timeout(error) || is_conflict(error),
     }
 }
 
@@ -35,17 +35,17 @@ pub fn is_deadlock(error: &Error) -> bool {
 }
 
 /// Locks a key and reads its newest value, retrying as needed: this client leaves that to the application.
-async fn read_locked(txn: &mut Transaction, name: &Key) -> Checked<Option<Value>> {
+async fn read_locked(txn: &mut Transaction, name: &Key) -> CheckResult<Option<Value>> {
     loop {
         match txn.get_for_update(name.clone()).await {
             Ok(found) => return Ok(found),
-            Err(error) if may_try_again(&error) => {}
+            Err(error) if is_retryable(&error) => {}
             Err(error) => return Err(error.into()),
         }
     }
 }
 
-pub async fn locked_reads(client: TransactionClient) -> Checked {
+pub async fn locked_reads(client: TransactionClient) -> CheckResult {
     let old = fill(&client, "locked", 3).await?;
     let mut txn = begin(&client).await?;
     // Committed after the transaction began: its snapshot has the old value, the lock returns the new one.
@@ -57,13 +57,13 @@ pub async fn locked_reads(client: TransactionClient) -> Checked {
     txn.put(key("locked", 1), value(101)).await?;
     txn.put(key("locked", 9), value(9)).await?;
     txn.commit().await?;
-    reads_as(&client, &key("locked", 0), Some(value(0))).await?;
-    reads_as(&client, &key("locked", 1), Some(value(101))).await?;
-    reads_as(&client, &key("locked", 9), Some(value(9))).await
+    expect_value(&client, &key("locked", 0), Some(value(0))).await?;
+    expect_value(&client, &key("locked", 1), Some(value(101))).await?;
+    expect_value(&client, &key("locked", 9), Some(value(9))).await
 }
 
 /// Others wait for the lock, and get it when its transaction ends.
-pub async fn locked_keys(client: TransactionClient) -> Checked {
+pub async fn locked_keys(client: TransactionClient) -> CheckResult {
     const HELD: Duration = Duration::from_millis(500);
     fill(&client, "lock-keys", 2).await?;
     for commits in [true, false] {
@@ -73,11 +73,11 @@ pub async fn locked_keys(client: TransactionClient) -> Checked {
         let waiter = tokio::spawn({
             let client = client.clone();
             async move {
-                let began = Instant::now();
+                let started_at = Instant::now();
                 let mut txn = begin(&client).await?;
                 let found = read_locked(&mut txn, &key("lock-keys", 1)).await?;
                 txn.rollback().await?;
-                Ok::<_, Unmet>((found, began.elapsed()))
+                Ok::<_, CheckError>((found, started_at.elapsed()))
             }
         });
         tokio::time::sleep(HELD).await;
@@ -89,27 +89,27 @@ pub async fn locked_keys(client: TransactionClient) -> Checked {
         }
         let (found, waited) = waiter.await.unwrap_or_else(|panic| failed(panic.to_string()))?;
         equal("after the wait", if commits { Some(value(50)) } else { before }, found)?;
-        holds("did not wait for the lock", waited > HELD / 2)?;
+        ensure("did not wait for the lock", waited > HELD / 2)?;
     }
     Ok(())
 }
 
 /// Two transactions wait for each other. One gets a deadlock error and rolls back, and the other commits.
-pub async fn deadlock(client: TransactionClient) -> Checked {
+pub async fn deadlock(client: TransactionClient) -> CheckResult {
     fill(&client, "deadlock", 2).await?;
     let (mut first, mut second) = (begin(&client).await?, begin(&client).await?);
     first.lock_keys([key("deadlock", 0)]).await?;
     second.lock_keys([key("deadlock", 1)]).await?;
-    let outcomes = futures::future::join(crossed(first, 1), crossed(second, 0)).await;
+    let outcomes = futures::future::join(lock_other_key(first, 1), lock_other_key(second, 0)).await;
     let committed = [outcomes.0?, outcomes.1?];
     equal("transactions that proceeded", 1, committed.iter().filter(|committed| **committed).count())?;
     let written = usize::from(committed[0]);
-    reads_as(&client, &key("deadlock", written), Some(value(100))).await?;
-    reads_as(&client, &key("deadlock", 1 - written), Some(value(1 - written))).await
+    expect_value(&client, &key("deadlock", written), Some(value(100))).await?;
+    expect_value(&client, &key("deadlock", 1 - written), Some(value(1 - written))).await
 }
 
 /// Locks and writes the key that the other transaction holds. Returns false on a deadlock error.
-async fn crossed(mut txn: Transaction, other: usize) -> Checked<bool> {
+async fn lock_other_key(mut txn: Transaction, other: usize) -> CheckResult<bool> {
     loop {
         match txn.get_for_update(key("deadlock", other)).await {
             Ok(_) => break,
@@ -117,7 +117,7 @@ async fn crossed(mut txn: Transaction, other: usize) -> Checked<bool> {
                 txn.rollback().await?;
                 return Ok(false);
             }
-            Err(error) if may_try_again(&error) => {}
+            Err(error) if is_retryable(&error) => {}
             Err(error) => return Err(error.into()),
         }
     }
@@ -127,7 +127,7 @@ async fn crossed(mut txn: Transaction, other: usize) -> Checked<bool> {
 }
 
 /// Many transactions add to one key. None is lost.
-pub async fn counter(client: TransactionClient) -> Checked {
+pub async fn counter(client: TransactionClient) -> CheckResult {
     const CALLERS: usize = 8;
     const EACH: usize = 10;
     let name = key("locked-counter", 0);
@@ -143,9 +143,9 @@ pub async fn counter(client: TransactionClient) -> Checked {
                 txn.put(name.clone(), (count + 1).to_string().into_bytes()).await?;
                 txn.commit().await?;
             }
-            Checked::Ok(())
+            CheckResult::Ok(())
         }
     });
     futures::future::try_join_all(callers).await?;
-    reads_as(&client, &name, Some((CALLERS * EACH).to_string().into_bytes())).await
+    expect_value(&client, &name, Some((CALLERS * EACH).to_string().into_bytes())).await
 }

@@ -6,10 +6,10 @@
 
 use tikv_client::{KvPair, RawClient};
 
-use crate::check::{Checked, equal, holds};
-use crate::raw_area::{MANY_KEYS, fill, key, value};
+use crate::check::{CheckResult, ensure, equal};
+use crate::raw_keys::{MANY_KEYS, fill, key, value};
 
-pub async fn scan(client: RawClient) -> Checked {
+pub async fn scan(client: RawClient) -> CheckResult {
     let pairs = fill(&client, "scan", MANY_KEYS).await?;
     let got = client.scan(key("scan", 10)..key("scan", 1100), 1090).await?;
     equal("scan", pairs[10..1100].to_vec(), got)?;
@@ -20,10 +20,10 @@ pub async fn scan(client: RawClient) -> Checked {
     equal("open end", pairs[1190..].to_vec(), client.scan(key("scan", 1190).., 10).await?)?;
     equal("end included", pairs[..3].to_vec(), client.scan(key("scan", 0)..=key("scan", 2), 3).await?)?;
     let rejected = client.scan(key("scan", 0).., 10_241).await;
-    holds("the client's own limit on a scan has moved", rejected.is_err())
+    ensure("the client's scan limit has changed", rejected.is_err())
 }
 
-pub async fn scan_key_only(client: RawClient) -> Checked {
+pub async fn scan_key_only(client: RawClient) -> CheckResult {
     let pairs = fill(&client, "key-only", 20).await?;
     let keys: Vec<_> = pairs.into_iter().map(KvPair::into_key).collect();
     equal("forwards", keys.clone(), client.scan_keys(key("key-only", 0)..key("key-only", 20), 20).await?)?;
@@ -31,7 +31,7 @@ pub async fn scan_key_only(client: RawClient) -> Checked {
     equal("backwards", keys.into_iter().rev().collect(), backwards)
 }
 
-pub async fn reverse_scan(client: RawClient) -> Checked {
+pub async fn reverse_scan(client: RawClient) -> CheckResult {
     let mut pairs = fill(&client, "reverse", 300).await?;
     pairs.reverse();
     let got = client.scan_reverse(key("reverse", 10)..key("reverse", 290), 280).await?;
@@ -40,8 +40,8 @@ pub async fn reverse_scan(client: RawClient) -> Checked {
     equal("limit 3", pairs[10..13].to_vec(), got)
 }
 
-/// Ranges that hold more, fewer and none of the keys requested.
-pub async fn batch_scan(client: RawClient) -> Checked {
+/// Scans ranges with more keys than the limit, with fewer, and with none.
+pub async fn batch_scan(client: RawClient) -> CheckResult {
     let pairs = fill(&client, "batch-scan", 100).await?;
     let range = |from, to| key("batch-scan", from)..key("batch-scan", to);
     let got = client.batch_scan(vec![range(0, 50), range(60, 63), range(200, 300)], 10).await?;
@@ -50,9 +50,9 @@ pub async fn batch_scan(client: RawClient) -> Checked {
     equal("keys", [90, 91, 92, 0, 1].map(|i| key("batch-scan", i)).to_vec(), keys)
 }
 
-/// What a scan reads, page by page, has the digest of what was written: nothing missing, duplicated, out of order or
-/// corrupted.
-pub async fn scanned_contents(client: RawClient) -> Checked {
+/// Checks that a paginated scan has the same digest as the written data: nothing is missing, duplicated, out of order
+/// or corrupted.
+pub async fn scanned_contents(client: RawClient) -> CheckResult {
     const PAGE: usize = 1_000;
     const COUNT: usize = 20 * PAGE;
     let pairs = fill(&client, "contents", COUNT).await?;
@@ -91,7 +91,7 @@ impl Digest {
     }
 }
 
-pub async fn delete_range(client: RawClient) -> Checked {
+pub async fn delete_range(client: RawClient) -> CheckResult {
     let pairs = fill(&client, "range", 20).await?;
     client.delete_range(key("range", 5)..key("range", 15)).await?;
     let left = client.scan(key("range", 0)..key("range", 20), 10).await?;

@@ -4,22 +4,22 @@ use std::process::ExitCode;
 
 use tikv_client::{KvPair, TimestampExt, TransactionClient};
 
-use crate::check::{Checked, List, equal, holds};
-use crate::txn_area::{begin, fill, key, optimistic, reads_as, scan_area, set, value};
+use crate::check::{CheckResult, Runner, ensure, equal};
+use crate::txn_keys::{begin, expect_value, fill, key, optimistic, scan_prefix, set, value};
 use crate::{bank, config_in, dead_clients, pessimistic, txn_conflicts};
 
 pub async fn run(pd: &str, keyspace: Option<&str>) -> ExitCode {
-    let mut list = List::default();
+    let mut runner = Runner::default();
     let client = match TransactionClient::new_with_config(vec![pd], config_in(keyspace)).await {
         Ok(client) => client,
         Err(error) => {
-            list.run("connect", async move { Err(error.into()) }).await;
-            return list.exit_code();
+            runner.run("connect", async move { Err(error.into()) }).await;
+            return runner.exit_code();
         }
     };
-    list.run("connect", async { Ok(()) }).await;
+    runner.run("connect", async { Ok(()) }).await;
     macro_rules! checks {
-        ($($name:literal => $body:path,)*) => { $(list.run($name, $body(client.clone())).await;)* };
+        ($($name:literal => $body:path,)*) => { $(runner.run($name, $body(client.clone())).await;)* };
     }
     checks! {
         "timestamps-grow" => timestamps_grow,
@@ -57,10 +57,10 @@ pub async fn run(pd: &str, keyspace: Option<&str>) -> ExitCode {
         // The last one: from here on nothing older than the safe point may be read.
         "gc" => gc,
     }
-    list.exit_code()
+    runner.exit_code()
 }
 
-async fn timestamps_grow(client: TransactionClient) -> Checked {
+async fn timestamps_grow(client: TransactionClient) -> CheckResult {
     let mut last = 0;
     for _ in 0..100 {
         let many = futures::future::try_join_all((0..20).map(|_| client.current_timestamp())).await?;
@@ -68,26 +68,26 @@ async fn timestamps_grow(client: TransactionClient) -> Checked {
         versions.sort_unstable();
         versions.dedup();
         equal("different timestamps", 20, versions.len())?;
-        holds("a timestamp went back", versions[0] > last)?;
+        ensure("a timestamp went back", versions[0] > last)?;
         last = versions[19];
     }
     Ok(())
 }
 
-async fn put_get(client: TransactionClient) -> Checked {
+async fn put_get(client: TransactionClient) -> CheckResult {
     set(&client, &key("put", 1), value(1)).await?;
-    reads_as(&client, &key("put", 1), Some(value(1))).await
+    expect_value(&client, &key("put", 1), Some(value(1))).await
 }
 
-async fn missing_key(client: TransactionClient) -> Checked {
-    reads_as(&client, &key("missing", 1), None).await?;
+async fn missing_key(client: TransactionClient) -> CheckResult {
+    expect_value(&client, &key("missing", 1), None).await?;
     let mut txn = begin(&client).await?;
     let exists = txn.key_exists(key("missing", 1)).await?;
     txn.rollback().await?;
-    holds("a missing key exists", !exists)
+    ensure("a missing key exists", !exists)
 }
 
-async fn read_own_writes(client: TransactionClient) -> Checked {
+async fn read_own_writes(client: TransactionClient) -> CheckResult {
     let pairs = fill(&client, "own", 3).await?;
     let mut txn = begin(&client).await?;
     txn.put(key("own", 0), value(10)).await?;
@@ -96,62 +96,62 @@ async fn read_own_writes(client: TransactionClient) -> Checked {
     equal("own delete", None, txn.get(key("own", 1)).await?)?;
     equal("untouched", Some(value(2)), txn.get(key("own", 2)).await?)?;
     txn.rollback().await?;
-    equal("after the rollback", pairs, scan_area(&client, "own").await?)
+    equal("after the rollback", pairs, scan_prefix(&client, "own").await?)
 }
 
-async fn batch_get(client: TransactionClient) -> Checked {
+async fn batch_get(client: TransactionClient) -> CheckResult {
     let pairs = fill(&client, "batch", 500).await?;
     let mut keys = vec![key("batch", 900)];
     keys.extend(pairs.iter().map(|pair| pair.key().clone()));
     let mut txn = begin(&client).await?;
     let mut got: Vec<_> = txn.batch_get(keys).await?.collect();
     txn.rollback().await?;
-    // The client cuts a batch into pieces and does not promise their order. A missing key is left out.
+    // The client splits a batch into requests and does not guarantee their order. Missing keys are omitted.
     got.sort_by(|a, b| a.key().cmp(b.key()));
     equal("batch get", pairs, got)
 }
 
-async fn batch_mutate(client: TransactionClient) -> Checked {
+async fn batch_mutate(client: TransactionClient) -> CheckResult {
     use tikv_client::transaction::Mutation::{Delete, Put};
     fill(&client, "mutate", 2).await?;
     let mut txn = begin(&client).await?;
     txn.batch_mutate([Delete(key("mutate", 0)), Put(key("mutate", 2), value(2))]).await?;
     txn.commit().await?;
     let want = [1, 2].map(|i| KvPair::new(key("mutate", i), value(i))).to_vec();
-    equal("left", want, scan_area(&client, "mutate").await?)
+    equal("left", want, scan_prefix(&client, "mutate").await?)
 }
 
-async fn delete(client: TransactionClient) -> Checked {
+async fn delete(client: TransactionClient) -> CheckResult {
     fill(&client, "delete", 2).await?;
     let mut txn = begin(&client).await?;
     txn.delete(key("delete", 0)).await?;
-    // Deleting what is not there is no error.
+    // Deleting a missing key is not an error.
     txn.delete(key("delete", 9)).await?;
     txn.commit().await?;
-    reads_as(&client, &key("delete", 0), None).await?;
-    reads_as(&client, &key("delete", 1), Some(value(1))).await
+    expect_value(&client, &key("delete", 0), None).await?;
+    expect_value(&client, &key("delete", 1), Some(value(1))).await
 }
 
-async fn rollback(client: TransactionClient) -> Checked {
+async fn rollback(client: TransactionClient) -> CheckResult {
     let mut txn = begin(&client).await?;
     txn.put(key("rollback", 1), value(1)).await?;
     txn.rollback().await?;
-    holds("commit after a rollback", txn.commit().await.is_err())?;
-    reads_as(&client, &key("rollback", 1), None).await
+    ensure("commit after a rollback", txn.commit().await.is_err())?;
+    expect_value(&client, &key("rollback", 1), None).await
 }
 
-async fn value_sizes(client: TransactionClient) -> Checked {
+async fn value_sizes(client: TransactionClient) -> CheckResult {
     // Around the boundary of 255 bytes, where values move to the default column family, and up to the Raft entry size
     // limit.
     for (i, size) in [1, 254, 255, 256, 4096, 1 << 16, 1 << 20, 4 << 20].into_iter().enumerate() {
         let big = vec![b'a' + i as u8; size];
         set(&client, &key("sizes", i), big.clone()).await?;
-        reads_as(&client, &key("sizes", i), Some(big)).await?;
+        expect_value(&client, &key("sizes", i), Some(big)).await?;
     }
     Ok(())
 }
 
-async fn binary_keys(client: TransactionClient) -> Checked {
+async fn binary_keys(client: TransactionClient) -> CheckResult {
     let mut keys: Vec<Vec<u8>> =
         [&[0][..], &[0, 0], &[0, 0xff], &[0x80], &[0xff], &[0xff, 0], &[0xff, 0xff]].map(Vec::from).to_vec();
     keys.extend((7..=17).map(|length| vec![0xf7; length]));
@@ -159,7 +159,7 @@ async fn binary_keys(client: TransactionClient) -> Checked {
         set(&client, &key.clone().into(), value(i)).await?;
     }
     for (i, key) in keys.iter().enumerate() {
-        reads_as(&client, &key.clone().into(), Some(value(i))).await?;
+        expect_value(&client, &key.clone().into(), Some(value(i))).await?;
     }
     let mut txn = begin(&client).await?;
     for key in keys {
@@ -169,7 +169,7 @@ async fn binary_keys(client: TransactionClient) -> Checked {
     Ok(())
 }
 
-async fn scan(client: TransactionClient) -> Checked {
+async fn scan(client: TransactionClient) -> CheckResult {
     let pairs = fill(&client, "scan", 1_200).await?;
     let mut txn = begin(&client).await?;
     let got: Vec<_> = txn.scan(key("scan", 10)..key("scan", 1_100), 2_000).await?.collect();
@@ -181,7 +181,7 @@ async fn scan(client: TransactionClient) -> Checked {
     Ok(txn.rollback().await?)
 }
 
-async fn scan_own_writes(client: TransactionClient) -> Checked {
+async fn scan_own_writes(client: TransactionClient) -> CheckResult {
     fill(&client, "merge", 5).await?;
     let mut txn = begin(&client).await?;
     txn.put(key("merge", 1), value(11)).await?;
@@ -191,10 +191,10 @@ async fn scan_own_writes(client: TransactionClient) -> Checked {
     let got: Vec<_> = txn.scan(key("merge", 0)..key("merge", 9), 100).await?.collect();
     equal("before the commit", want.to_vec(), got)?;
     txn.commit().await?;
-    equal("after the commit", want.to_vec(), scan_area(&client, "merge").await?)
+    equal("after the commit", want.to_vec(), scan_prefix(&client, "merge").await?)
 }
 
-async fn reverse_scan(client: TransactionClient) -> Checked {
+async fn reverse_scan(client: TransactionClient) -> CheckResult {
     let mut pairs = fill(&client, "reverse", 300).await?;
     pairs.reverse();
     let mut txn = begin(&client).await?;
@@ -206,12 +206,12 @@ async fn reverse_scan(client: TransactionClient) -> Checked {
 }
 
 /// Many prewrite and commit batches, which end at 16 KiB.
-async fn large_transaction(client: TransactionClient) -> Checked {
+async fn large_transaction(client: TransactionClient) -> CheckResult {
     let pairs = fill(&client, "large", 5_000).await?;
-    holds("5,000 keys read back as committed", pairs == scan_area(&client, "large").await?)
+    ensure("5,000 keys read back as committed", pairs == scan_prefix(&client, "large").await?)
 }
 
-async fn old_snapshot(client: TransactionClient) -> Checked {
+async fn old_snapshot(client: TransactionClient) -> CheckResult {
     let name = key("snapshot", 1);
     let mut before = Vec::new();
     for i in 0..5 {
@@ -229,21 +229,21 @@ async fn old_snapshot(client: TransactionClient) -> Checked {
     Ok(())
 }
 
-async fn unsafe_destroy_range(client: TransactionClient) -> Checked {
+async fn unsafe_destroy_range(client: TransactionClient) -> CheckResult {
     let pairs = fill(&client, "destroy", 20).await?;
     client.unsafe_destroy_range(key("destroy", 5)..key("destroy", 15)).await?;
-    equal("left", [&pairs[..5], &pairs[15..]].concat(), scan_area(&client, "destroy").await?)
+    equal("left", [&pairs[..5], &pairs[15..]].concat(), scan_prefix(&client, "destroy").await?)
 }
 
 /// The client resolves every older lock and moves the safe point, which never goes back.
-async fn gc(client: TransactionClient) -> Checked {
+async fn gc(client: TransactionClient) -> CheckResult {
     let pairs = fill(&client, "gc", 20).await?;
     let earlier = client.current_timestamp().await?;
     set(&client, &key("gc", 0), value(100)).await?;
     let safe_point = client.current_timestamp().await?;
-    holds("the safe point was not accepted", client.gc(safe_point).await?)?;
-    holds("the safe point went back", !client.gc(earlier).await?)?;
+    ensure("the safe point was not accepted", client.gc(safe_point).await?)?;
+    ensure("the safe point went back", !client.gc(earlier).await?)?;
     let mut want = pairs;
     want[0].set_value(value(100));
-    equal("after the collection", want, scan_area(&client, "gc").await?)
+    equal("after the collection", want, scan_prefix(&client, "gc").await?)
 }

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use tikv_client::{Error, KvPair, Timestamp, TimestampExt, TransactionClient, TransactionOptions};
 
-use crate::check::{Checked, equal, failed, holds, skipped};
-use crate::txn_area::{begin, fill, key, optimistic, reads_as, scan_area, set, value};
+use crate::check::{CheckResult, ensure, equal, failed, skipped};
+use crate::txn_keys::{begin, expect_value, fill, key, optimistic, scan_prefix, set, value};
 
 /// Whether a write conflict is somewhere in an error, which this client wraps according to the number of its requests.
 pub fn is_conflict(error: &Error) -> bool {
@@ -20,11 +20,11 @@ pub fn is_conflict(error: &Error) -> bool {
 ///
 /// A lock of an async commit can be seen before its prewrite has succeeded. If the prewrite then fails, there is no
 /// trace of the transaction. The client would retry, but does not recognize that response among several errors.
-pub fn gave_up_on_lock(error: &Error) -> bool {
+pub fn is_lock_timeout(error: &Error) -> bool {
     match error {
         Error::ResolveLockError(_) | Error::TxnNotFound(_) => true,
         Error::KeyError(error) => error.txn_not_found.is_some(),
-        Error::ExtractedErrors(errors) | Error::MultipleKeyErrors(errors) => errors.iter().any(gave_up_on_lock),
+        Error::ExtractedErrors(errors) | Error::MultipleKeyErrors(errors) => errors.iter().any(is_lock_timeout),
         _ => false,
     }
 }
@@ -38,7 +38,7 @@ fn already_exists(error: &Error) -> bool {
     }
 }
 
-pub async fn insert_if_absent(client: TransactionClient) -> Checked {
+pub async fn insert_if_absent(client: TransactionClient) -> CheckResult {
     let mut txn = begin(&client).await?;
     txn.insert(key("insert", 1), value(1)).await?;
     txn.commit().await?;
@@ -49,10 +49,10 @@ pub async fn insert_if_absent(client: TransactionClient) -> Checked {
         other => return failed(format!("a second insertion: want already exists, got {other:?}")),
     }
     txn.rollback().await?;
-    reads_as(&client, &key("insert", 1), Some(value(1))).await
+    expect_value(&client, &key("insert", 1), Some(value(1))).await
 }
 
-pub async fn write_conflict(client: TransactionClient) -> Checked {
+pub async fn write_conflict(client: TransactionClient) -> CheckResult {
     set(&client, &key("conflict", 1), value(0)).await?;
     let (mut first, mut second) = (begin(&client).await?, begin(&client).await?);
     for (txn, i) in [(&mut first, 1), (&mut second, 2)] {
@@ -65,38 +65,38 @@ pub async fn write_conflict(client: TransactionClient) -> Checked {
         other => return failed(format!("the second commit: want a conflict, got {other:?}")),
     }
     second.rollback().await?;
-    reads_as(&client, &key("conflict", 1), Some(value(1))).await?;
+    expect_value(&client, &key("conflict", 1), Some(value(1))).await?;
     let mut again = begin(&client).await?;
     again.put(key("conflict", 1), value(3)).await?;
     again.commit().await?;
-    reads_as(&client, &key("conflict", 1), Some(value(3))).await
+    expect_value(&client, &key("conflict", 1), Some(value(3))).await
 }
 
 /// The outcome of a commit that requested a protocol which the server may decline.
-pub enum Ending {
+pub enum CommitOutcome {
     Committed,
     Declined,
     Conflict,
 }
 
-/// A declined protocol looks odd in this client, which cannot fall back to two phases: a rejected one-phase commit is an
-/// error of its own, and a rejected async commit is "committed" at timestamp zero, which no server accepts. Both leave
-/// plain locks.
-pub fn ending(outcome: Result<Option<Timestamp>, Error>) -> Checked<Ending> {
+/// Classifies the result of a commit. This client cannot fall back to 2PC: a rejected 1PC is reported as a distinct
+/// error, and a rejected async commit is "committed" at timestamp zero, which no server accepts. Both leave ordinary
+/// locks.
+pub fn classify_commit(outcome: Result<Option<Timestamp>, Error>) -> CheckResult<CommitOutcome> {
     match outcome {
-        Ok(Some(at)) if at.version() == 0 => Ok(Ending::Declined),
-        Ok(_) => Ok(Ending::Committed),
-        Err(Error::OnePcFailure) => Ok(Ending::Declined),
-        Err(error) if is_conflict(&error) => Ok(Ending::Conflict),
+        Ok(Some(at)) if at.version() == 0 => Ok(CommitOutcome::Declined),
+        Ok(_) => Ok(CommitOutcome::Committed),
+        Err(Error::OnePcFailure) => Ok(CommitOutcome::Declined),
+        Err(error) if is_conflict(&error) => Ok(CommitOutcome::Conflict),
         Err(error) => Err(error.into()),
     }
 }
 
-pub async fn async_commit(client: TransactionClient) -> Checked {
+pub async fn async_commit(client: TransactionClient) -> CheckResult {
     committed_or_declined(client, "async", optimistic().use_async_commit(), "async commit").await
 }
 
-pub async fn one_phase(client: TransactionClient) -> Checked {
+pub async fn one_phase(client: TransactionClient) -> CheckResult {
     committed_or_declined(client.clone(), "one-phase", optimistic().try_one_pc(), "one-phase commit").await?;
     let both = optimistic().use_async_commit().try_one_pc();
     committed_or_declined(client, "both", both, "one-phase commit").await
@@ -104,46 +104,47 @@ pub async fn one_phase(client: TransactionClient) -> Checked {
 
 async fn committed_or_declined(
     client: TransactionClient,
-    area: &str,
+    key_prefix: &str,
     options: TransactionOptions,
     protocol: &str,
-) -> Checked {
-    let old = fill(&client, area, 3).await?;
+) -> CheckResult {
+    let old = fill(&client, key_prefix, 3).await?;
     let mut txn = client.begin_with_options(options).await?;
     let start = txn.start_timestamp().version();
-    let new: Vec<_> = (0..3).map(|i| KvPair::new(key(area, i), value(100 + i))).collect();
+    let new: Vec<_> = (0..3).map(|i| KvPair::new(key(key_prefix, i), value(100 + i))).collect();
     for pair in &new {
         txn.put(pair.key().clone(), pair.value().clone()).await?;
     }
     let outcome = txn.commit().await;
     let at = outcome.as_ref().ok().and_then(|at| at.as_ref().map(|at| at.version()));
-    match ending(outcome)? {
-        Ending::Committed => {
-            holds("committed before it began", at.is_some_and(|at| at > start))?;
-            equal("after the commit", new, scan_area(&client, area).await?)
+    match classify_commit(outcome)? {
+        CommitOutcome::Committed => {
+            ensure("committed before it began", at.is_some_and(|at| at > start))?;
+            equal("after the commit", new, scan_prefix(&client, key_prefix).await?)
         }
-        Ending::Declined => {
-            // A rejected one-phase commit may still be rolled back; the other has been reported, and its locks are left
-            // to expire.
+        CommitOutcome::Declined => {
+            // A rejected 1PC can still be rolled back. A rejected async commit was reported as successful, so its locks
+            // are left to expire.
             let _ = txn.rollback().await;
             drop(txn);
-            equal("after the rejection", old, scan_when_unlocked(&client, area).await?)?;
-            skipped(format!("the server declines {protocol}; what it left was rolled back"))
+            equal("after the rejection", old, scan_when_unlocked(&client, key_prefix).await?)?;
+            skipped(format!("the server rejected {protocol}; the remaining locks were rolled back"))
         }
-        Ending::Conflict => failed("unexpected conflict"),
+        CommitOutcome::Conflict => failed("unexpected conflict"),
     }
 }
 
-/// Scans as soon as locks of dead transactions may be rolled back: this client waits for a living lock for a second and a half only.
-pub async fn scan_when_unlocked(client: &TransactionClient, area: &str) -> Checked<Vec<KvPair>> {
-    /// The client's locks live for three seconds.
-    const ATTEMPTS_MAX: u32 = 20;
-    for _ in 0..ATTEMPTS_MAX {
+/// Retries a scan until the locks of dead transactions have expired, because this client waits only 1.5 s for a live
+/// lock.
+pub async fn scan_when_unlocked(client: &TransactionClient, key_prefix: &str) -> CheckResult<Vec<KvPair>> {
+    /// Enough attempts to outlast the client's lock TTL of three seconds.
+    const MAX_ATTEMPTS: u32 = 20;
+    for _ in 0..MAX_ATTEMPTS {
         let mut txn = begin(client).await?;
-        let scanned = txn.scan(key(area, 0)..key(area, 999_999), 100_000).await;
+        let scanned = txn.scan(key(key_prefix, 0)..key(key_prefix, 999_999), 100_000).await;
         let pairs = match scanned {
             Ok(pairs) => Some(pairs.collect()),
-            Err(error) if gave_up_on_lock(&error) => None,
+            Err(error) if is_lock_timeout(&error) => None,
             Err(error) => return Err(error.into()),
         };
         txn.rollback().await?;
@@ -152,5 +153,5 @@ pub async fn scan_when_unlocked(client: &TransactionClient, area: &str) -> Check
         }
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
-    failed(format!("the locks of {area} outlive their lifetime"))
+    failed(format!("the locks of {key_prefix} remain after their TTL"))
 }

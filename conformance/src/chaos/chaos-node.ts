@@ -4,7 +4,7 @@ import { type Clock, sleep } from '@stratakv/core'
 import type { Machine } from '../machine-cluster.ts'
 import { LinkProxy } from './link-proxy.ts'
 
-/** A machine with the means to inject faults. Create it and call `route` before the machine starts. */
+/** Wraps a machine with fault injection. Create it and call `route` before the machine starts. */
 export class ChaosNode {
   readonly machine: Machine
   /** The proxies of this node's connections to each other node: one for the store and one for PD. */
@@ -13,7 +13,7 @@ export class ChaosNode {
   readonly #env = { CHAOS_CLOCK_OFFSET_MS: '0', CHAOS_ROUTES: '{}' }
   #confirmedOffsetMs: number | undefined
 
-  /** @param fail called when the process exits by itself */
+  /** @param fail called if the process exits unexpectedly */
   constructor(machine: Machine, directory: string, clock: Clock, fail: (error: Error) => void) {
     this.machine = machine
     this.#clock = clock
@@ -24,7 +24,7 @@ export class ChaosNode {
       hasStdin: true,
       onUnexpectedExit: fail,
       onLine: (line) => {
-        // The node's own timestamps jump with its clock.
+        // Prefix each line with the runner's time, because clock jumps distort the node's own timestamps.
         appendFileSync(log, `${(clock.now() / 1000).toFixed(3)} ${line}\n`)
         const confirmed = /^chaos: clock offset (.+)/.exec(line)
         if (confirmed) this.#confirmedOffsetMs = Number(confirmed[1])
@@ -51,7 +51,12 @@ export class ChaosNode {
     this.#env.CHAOS_ROUTES = JSON.stringify(routes)
   }
 
-  /** Kills the process and restarts it. @returns whether it died of the signal. @throws ProgramFailedError if it does not come back */
+  /**
+   * Kills the process with SIGKILL and restarts it after `durationMs`.
+   *
+   * @returns whether the signal terminated the process
+   * @throws ProgramFailedError if the restart fails
+   */
   async kill(durationMs: number): Promise<boolean> {
     const end = await this.machine.process.end('SIGKILL')
     await sleep(this.#clock, durationMs)

@@ -12,7 +12,7 @@ import {
   writeRecords,
 } from './history.ts'
 
-// Each checker returns its anomalies as text. A history that proves nothing is an anomaly too.
+// Each checker returns descriptions of the anomalies that it finds. An inconclusive history also counts as an anomaly.
 
 const maxPorcupineMs = 600_000
 
@@ -22,7 +22,10 @@ export function buildPorcupine(): Promise<string> {
   return buildGo(join(root, 'porcupine'), '.', join(root, '.bin', 'porcupine'))
 }
 
-/** Checks linearizability. Leaves the history in `directory`, with a visualization of the first key that fails. */
+/**
+ * Checks linearizability with Porcupine. Writes the history to `directory`, with a visualization of the first key that
+ * fails.
+ */
 export async function registerAnomalies(
   porcupine: string,
   directory: string,
@@ -59,7 +62,10 @@ export function* txnAnomalies(txns: readonly RecordedTxn[], lists: FinalState['l
   if (!txns.some(({ commitTs }) => commitTs !== undefined)) yield 'no progress: no transaction committed'
 }
 
-/** Checks that the stream has exactly the versions that led to the final state: each once, in commit order and before its checkpoint. */
+/**
+ * Checks that the change stream delivered exactly the versions that led to the final state: each once, in commit order,
+ * and no later than the checkpoint that covers it.
+ */
 export function* changeAnomalies(history: ChaosHistory, final: FinalState): Iterable<string> {
   let earliest = 0n
   for (const { changes, checkpoint } of history.batches) {
@@ -73,7 +79,7 @@ export function* changeAnomalies(history: ChaosHistory, final: FinalState): Iter
   }
   if (earliest <= final.timestamp) yield `inconclusive: the stream did not reach ${final.timestamp}`
 
-  // A swap that timed out may be applied after the final read, with a timestamp that its store had fetched before.
+  // A CAS that timed out may be applied after the final read, with an earlier timestamp that its store had prefetched.
   const lateWrites = new Set(
     history.registers
       .filter(({ key, outcome, found }) => outcome === 'unknown' && found === final.registers.get(key))
@@ -98,14 +104,17 @@ export function* changeAnomalies(history: ChaosHistory, final: FinalState): Iter
   for (const { key, value, timestamp } of changes) {
     if (!final.lists.has(key)) continue
     const id = Number(value.split(',').at(-1))
-    // Without an acknowledged timestamp, the changes of a transaction must still agree with each other.
+    // If the commit was not acknowledged, all changes of the transaction must still have the same timestamp.
     const commitTs = commits.get(id) ?? timestamp
     commits.set(id, commitTs)
     if (timestamp !== commitTs) yield `${key} changed at ${timestamp}, but transaction ${id} committed at ${commitTs}`
   }
 }
 
-/** All values that each key has had, the oldest first: the prefixes of a list, or the chain of swaps that ends in a register's value. */
+/**
+ * Returns the expected versions of each key, oldest first: the prefixes of a list, or the chain of swaps that led to a
+ * register's final value.
+ */
 function versionsOf({ registers }: ChaosHistory, final: FinalState): Map<string, string[]> {
   const versions = new Map<string, string[]>()
   for (const [key, list] of final.lists)

@@ -3,13 +3,16 @@ import { pipeline } from 'node:stream/promises'
 import type { Timestamp } from '@stratakv/core'
 import type { HistoryTxn } from '@stratakv/testkit'
 
-/** A get or compare-and-swap of a raw key. Values are unique, and '' is a missing key. Calls that certainly had no effect are left out. */
+/**
+ * A get or compare-and-swap on a raw key. Values are unique, and '' stands for a missing key. Calls that definitely had
+ * no effect are not recorded.
+ */
 export interface RegisterOperation {
   readonly client: number
   readonly key: string
-  /** A swap that found another value than it expected is a `read`. */
+  /** A CAS whose comparison failed is recorded as a `read`. */
   readonly outcome: 'read' | 'swapped' | 'unknown'
-  /** The value that was read or replaced; for `unknown`, the expected one. */
+  /** The value that was read or replaced. For `unknown`, the value that the CAS expected. */
   readonly found: string
   readonly written?: string
   /** Integer microseconds on the runner's monotonic clock. */
@@ -42,12 +45,13 @@ export interface FinalState {
   readonly lists: ReadonlyMap<string, readonly number[]>
 }
 
-/** Workloads use this many keys at a time. */
+/** Number of keys that each workload uses at a time. A slot is the index of one of these keys. */
 export const slotCount = 6
 
 /**
- * Workloads move on to a new generation of keys regularly, and no operation spans two. Each is checked alone, so checking takes linear time.
- * The slot comes first, which spreads the keys of a generation over regions.
+ * Returns the key of a slot in a generation. Workloads regularly switch to a new generation of keys, and no operation
+ * spans two generations, so each can be checked separately and checking takes linear time. The key starts with the
+ * slot, which spreads a generation over several regions.
  */
 export function keyOf(mode: 'raw' | 'txn', slot: number, generation: number): string {
   return `${mode}${slot}/${generation}`
@@ -57,7 +61,7 @@ export function generationOf(key: string): string {
   return key.slice(key.indexOf('/') + 1)
 }
 
-/** Writes one line of JSON for each record. Timestamps become strings, and maps objects. */
+/** Writes each record as one JSON line. Bigints are written as strings, and maps as objects. */
 export function writeRecords(path: string, records: Iterable<unknown>): Promise<void> {
   const plain = (_: string, value: unknown) => {
     if (value instanceof Map) return Object.fromEntries(value)

@@ -4,7 +4,10 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 /** `stall` holds bytes back and delivers them late, as TCP does after packet loss. `reset` breaks connections and loses their bytes. */
 export type LinkState = 'open' | 'stall' | 'reset'
 
-/** Carries the connections that one node opens to one loopback port of another. Connections in the other direction have their own proxy. */
+/**
+ * A TCP proxy for the connections from one node to one loopback port of another node. Connections in the opposite
+ * direction use a separate proxy.
+ */
 export class LinkProxy {
   readonly #server = createServer({ noDelay: true }, (socket) => this.#accept(socket))
   readonly #targetPort: number
@@ -17,7 +20,7 @@ export class LinkProxy {
     this.#targetPort = targetPort
   }
 
-  /** Chunks that were held back or lost so far. */
+  /** Number of chunks that were delayed or dropped so far. */
   get blockedCount(): number {
     return this.#blockedCount
   }

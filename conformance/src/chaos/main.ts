@@ -19,7 +19,10 @@ import { Nemesis } from './nemesis.ts'
 import { Workloads } from './workloads.ts'
 
 const clientCount = 4
-/** Generous, because this detects a cluster that stays down and must not fire on a busy machine. */
+/**
+ * Recovery timeout. It is generous, because it only has to detect a cluster that stays down, and must not expire on a
+ * busy machine.
+ */
 const maxRecoveryMs = 120_000
 /** A short Raft log makes restarted nodes catch up by snapshot. */
 const config = `${quickElections}raft-log-gc-count-limit = 100
@@ -42,7 +45,7 @@ let fail: (error: unknown) => void = () => {}
 const failure = new Promise<never>((_, reject) => {
   fail = reject
 })
-// A crash inside the client is an anomaly too, and must leave the history behind.
+// An uncaught exception in the client is also an anomaly, and the history must still be saved.
 process.on('uncaughtException', (error) => fail(error.stack ?? error))
 const nodes = cluster.machines.map((machine) => new ChaosNode(machine, cluster.directory, clock, fail))
 const workloads = new Workloads(clock, random)
@@ -96,19 +99,23 @@ async function recovered(): Promise<void> {
   log(`recovered after ${Math.round(clock.now() - since)} ms`)
 }
 
-/** Two nodes can serve all requests, so only this notices a third that never catches up. */
+/**
+ * Waits until every region has a voter on each node. Two nodes can serve all requests, so no other check detects a
+ * third node that never catches up.
+ */
 function replicated(): Promise<void> {
   return poll(clock, maxRecoveryMs, 'the replicas did not catch up', async () => {
     for (const machine of cluster.machines) {
       const regions = await cluster.regions(machine)
-      assert(regions.length > 0, 'PD knows no region')
+      assert(regions.length > 0, 'PD has no regions')
       for (const region of regions) assert(voterCount(region) === nodes.length, JSON.stringify(region))
     }
   })
 }
 
 async function check(): Promise<void> {
-  // A swap in flight is not in the history yet, although others may have read its value.
+  // Stop the workloads first: a CAS in flight is not in the history yet, although other clients may have read its
+  // value.
   await within(clock, maxRecoveryMs, 'calls did not return', workloads.stop()).catch((error) =>
     tally.fail('workloads', String(error)),
   )

@@ -10,7 +10,7 @@ const outageKinds = ['kill', 'kill-all', 'pause', 'partition'] as const
 type OutageKind = (typeof outageKinds)[number]
 type FaultKind = OutageKind | 'clock-jump' | 'split' | 'merge'
 
-/** Time that rare kinds of faults get after the end of a short run. */
+/** Maximum time by which a run is extended so that every kind of fault occurs at least once. */
 const maxOvertimeMs = 180_000
 const maxOperatorMs = 10_000
 
@@ -26,7 +26,7 @@ export interface NemesisDeps {
 
 /** Injects outages, clock jumps and region changes, in three independent sequences that overlap. */
 export class Nemesis {
-  /** Faults whose effect was observed. */
+  /** Number of faults of each kind whose effect was observed. */
   readonly counts: Record<FaultKind, number> = {
     kill: 0,
     'kill-all': 0,
@@ -48,7 +48,10 @@ export class Nemesis {
     return Object.entries(this.counts).flatMap(([kind, count]) => (count === 0 ? [kind] : []))
   }
 
-  /** Runs for `durationMs`, and longer while a kind of fault is missing. All faults are healed when it resolves. */
+  /**
+   * Injects faults for `durationMs`, or longer if some kind of fault has not taken effect yet. All faults are healed
+   * when it resolves.
+   */
   async run(durationMs: number): Promise<void> {
     const { clock } = this.#deps
     const end = clock.now() + durationMs
@@ -111,13 +114,17 @@ export class Nemesis {
 
   #jumpClock(random: Random): Promise<void> {
     const node = pick(random, this.#deps.nodes)
-    // Timestamps never go back, so after a jump forward no lock expires until real time has caught up. That limits these jumps.
+    // Forward jumps are kept small: timestamps never decrease, so after the clock is restored no lock expires until
+    // real time has caught up.
     const offsetMs = pick(random, [-3_600_000, -20_000, -2000, 500, 4000, 15_000])
     const durationMs = 2000 + randomBelow(random, 8000)
     return this.#inject('clock-jump', `${node.name} by ${offsetMs} ms`, () => node.jumpClock(offsetMs, durationMs))
   }
 
-  /** Picks a boundary between two slots. Merges the regions there if it exists, and splits there otherwise. */
+  /**
+   * Picks the boundary between two slots. If it is a region boundary, merges the adjacent regions; otherwise splits
+   * there.
+   */
   async #changeRegion(random: Random): Promise<void> {
     const { cluster, clock, log } = this.#deps
     const machine = pick(random, cluster.machines)
@@ -149,7 +156,8 @@ export class Nemesis {
         })
       })
     } catch (error) {
-      // This is expected during outages. A run in which it never works fails through `missingKinds`.
+      // Failures are expected during outages. If no split or merge ever succeeds, the run fails through
+      // `missingKinds`.
       log(`no split or merge at ${key}: ${String(error).trim()}`)
     }
   }

@@ -32,13 +32,13 @@ import {
 
 const operationsPerGeneration = 1200
 const txnsPerGeneration = 120
-/** Callers wait up to this long between operations, which leaves CPU time for other work. */
+/** Maximum think time between a caller's operations. It keeps the workloads from saturating the CPU. */
 const maxThinkMs = { register: 100, txn: 300 }
 const timeoutMs = 20_000
 const shortTimeoutMs = 1000
 const maxBackoffMs = 3000
 
-/** Errors that faults and contention explain. Any other is an anomaly. */
+/** Errors that faults and contention can cause. Any other error is an anomaly. */
 const expectedErrors = [
   BackoffExhaustedError,
   CallAbortedError,
@@ -53,7 +53,10 @@ const expectedErrors = [
 const textOf = (bytes: Uint8Array | undefined) => Buffer.from(bytes ?? []).toString()
 const listOf = (bytes: Uint8Array | undefined) => (bytes === undefined ? [] : textOf(bytes).split(',').map(Number))
 
-/** Runs registers, list-append transactions and a change stream on the real client, and records what they observe. */
+/**
+ * Runs the register and list-append workloads and a change stream consumer on the real client, and records their
+ * history.
+ */
 export class Workloads {
   readonly history: ChaosHistory = { registers: [], txns: [], batches: [] }
   /** Failed calls by the name of their error. */
@@ -61,9 +64,9 @@ export class Workloads {
   readonly unexpectedErrors: string[] = []
   readonly #clock: Clock
   readonly #random: SeededRandom
-  /** When the latest acknowledged write to each slot began, by the slot's first key. */
+  /** Start time of the latest acknowledged write to each slot, keyed by the slot's key in generation 0. */
   readonly #writtenAt = new Map<string, number>()
-  /** The value that any caller saw last in each register. Swaps expect it. */
+  /** The last value that any caller observed in each register. It is the expected value of the next CAS. */
   readonly #lastSeen = new Map<string, string>()
   #operationCount = 0
   #txnCount = 0
@@ -98,7 +101,7 @@ export class Workloads {
     await this.#running
   }
 
-  /** Records the change stream. It never ends, so this can only reject. */
+  /** Records the change stream. The stream never ends, so the promise can only reject. */
   async follow(client: TikvClient): Promise<never> {
     const maxBufferBytes = randomBelow(this.#random.fork('changes'), 2) === 0 ? KiB(32) : MiB(64)
     for await (const { changes, checkpoint } of client.changes({ maxBufferBytes }).batches()) {
@@ -127,7 +130,10 @@ export class Workloads {
     assert(checkpoint >= timestamp, `the change stream is at ${checkpoint}, before ${timestamp}`)
   }
 
-  /** Scans all keys. The reads of the registers join the history, so that the loss of a last write is not linearizable. */
+  /**
+   * Scans all keys. The register reads are added to the history, so that a lost final write shows up as a
+   * linearizability violation.
+   */
   async readFinalState(client: TikvClient): Promise<FinalState> {
     const invokedUs = this.#nowUs()
     const registers = new Map(this.history.registers.map(({ key }) => [key, '']))
@@ -172,7 +178,10 @@ export class Workloads {
     }
   }
 
-  /** Writes are swaps of unique values: the client may execute a plain put twice, which is documented and not linearizable. */
+  /**
+   * Runs one register operation. Writes use CAS with unique values, because the client may execute a plain put twice,
+   * which is documented behavior but not linearizable.
+   */
   async #register({ raw }: TikvClient, client: number, random: Random, signal: AbortSignal): Promise<void> {
     const id = ++this.#operationCount
     const slot = randomBelow(random, slotCount)

@@ -13,10 +13,10 @@ import { randomScript } from './random-script.ts'
 import type { Script } from './script.ts'
 
 /**
- * Checks that a directory written by one peer and converted to either format version by our tools has the same contents
- * for every reader of that version. The directory includes rewrite queue files, and atomic groups if the writer creates
- * them; version 1 must contain no trace of these, because the older crate reads it. The writer ends with a crash, and
- * our checker must find no problem.
+ * Checks that a directory that one implementation wrote, and that our tools converted to either format version, has the
+ * same contents for every reader of that version. The directory includes rewrite queue files, and atomic groups if the
+ * writer creates them. Version 1 must not contain atomic groups, because the older crate reads that version. The writer
+ * ends with a crash, and our log checker must find no problem.
  */
 export async function exchangeConverted(writer: LogPeer, peers: readonly LogPeer[], seed: number): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-exchange-converted-'))
@@ -30,7 +30,7 @@ export async function exchangeConverted(writer: LogPeer, peers: readonly LogPeer
       model,
       writeCount: 150,
       maxDataBytes: 60_000,
-      // The older crate does not recover those whose older file is gone.
+      // The older crate cannot recover overwritten log tails once the file with the original entries has been purged.
       replacesTails: false,
       emptiesLogs: false,
       open,
@@ -67,7 +67,7 @@ export async function exchangeConverted(writer: LogPeer, peers: readonly LogPeer
   }
 }
 
-/** Reading may change a directory. */
+/** Dumps a copy of the directory, because opening it for reading may modify it. */
 async function dumpCopy(peer: LogPeer, dir: string): Promise<readonly RegionDump[]> {
   const copy = `${dir}.read`
   await cp(dir, copy, { recursive: true })

@@ -27,7 +27,7 @@ export function encodeEntry(term: number, index: number, data: Uint8Array): Uint
 /** Maximum size of the fields other than the data. */
 export const maxEntryHeaderBytes = 3 * (1 + 8)
 
-/** The same into `bytes` at `start`. Returns where it ends. */
+/** Like {@link encodeEntry}, but writes into `bytes` at `start`. Returns the end offset. */
 export function writeEntry(bytes: Uint8Array, start: number, term: number, index: number, data: Uint8Array): number {
   let at = writeField(bytes, start, 0x10, term)
   at = writeField(bytes, at, 0x18, index)
@@ -54,7 +54,7 @@ function writeField(bytes: Uint8Array, start: number, tag: number, value: number
   return at
 }
 
-/** Splitmix with 32 bits: a counter in steps of the golden ratio, mixed by multiply and shift. */
+/** The 32-bit SplitMix generator: a counter that advances by the golden ratio, mixed by multiplications and shifts. */
 export function splitmix32(seed: number): () => number {
   let state = seed
   return () => {
@@ -65,7 +65,7 @@ export function splitmix32(seed: number): () => number {
   }
 }
 
-/** Each draw as four bytes, least significant first, cut to `length`. */
+/** Generates `length` random bytes, writing each random number as four little-endian bytes. */
 function incompressible(seed: number, length: number): Uint8Array {
   const next = splitmix32(seed)
   const bytes = Buffer.alloc(length + 3)
@@ -75,7 +75,10 @@ function incompressible(seed: number, length: number): Uint8Array {
 
 const words = ['pending', 'active', 'suspended', 'closed']
 
-/** Records of three draws each, cut to `length`: identifier, word by the two low bits, balance below 100,000. */
+/**
+ * Generates JSON records, truncated to `length`. Each record uses three random numbers: the ID, the state (from the low
+ * two bits), and a balance below 100,000.
+ */
 function json(seed: number, length: number): Uint8Array {
   const next = splitmix32(seed)
   let text = ''

@@ -1,19 +1,22 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
-/** What a directory actually contains, so that a case that fails to produce its intended state does not pass. */
+/**
+ * Properties of the files in a log directory, used to verify that a test case produced the state that it is meant to
+ * test.
+ */
 export interface DirectorySurvey {
-  /** Of the files that hold anything. */
+  /** The format versions of the non-empty files. */
   readonly formatVersions: ReadonlySet<number>
   readonly compressedCount: number
   readonly uncompressedCount: number
   /** Batches in the rewrite queue. */
   readonly rewrittenCount: number
-  /** A batch there names a part of an atomic group. */
+  /** Whether a batch in the rewrite queue has an atomic group marker. */
   readonly hasAtomicGroups: boolean
   /** The first file of the append queue was purged. */
   readonly isPurged: boolean
-  /** A number is missing between those of two append files. */
+  /** Whether the sequence numbers of the append queue files have a gap. */
   readonly hasGap: boolean
   /** Some file has zeros after its last batch, because it was preallocated. */
   readonly hasZeroTail: boolean
@@ -22,7 +25,7 @@ export interface DirectorySurvey {
 }
 
 const magicBytes = 53
-/** Put of the three-byte key `__\x01`: type, operation, length, key. */
+/** The encoding of an atomic group marker, a put of the three-byte key `__\x01`: type, operation, length, key. */
 const atomicGroupPut = Buffer.from('0301035f5f01', 'hex')
 
 export async function surveyDirectory(dir: string): Promise<DirectorySurvey> {

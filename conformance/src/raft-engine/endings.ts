@@ -1,13 +1,16 @@
 import type { LogModel } from './log-model.ts'
 import type { Script, Step } from './script.ts'
 
-/** One put of region 1, large enough to fill a file. */
+/** Returns a step that puts one value of `valueBytes` bytes in region 1, typically to fill a file. */
 export function putOf(valueBytes: number): Step {
   const key = new TextEncoder().encode('end')
   return { type: 'write', changes: [{ type: 'put', region: 1, key, value: new Uint8Array(valueBytes) }], sync: true }
 }
 
-/** More than one batch of live copies in region 1, and then mostly garbage around them: the rewrite queue is copied too. */
+/**
+ * Returns steps that make a purge write atomic groups: more than one batch of live entries of region 1 is rewritten,
+ * and then most of the rewrite queue becomes garbage, so that the rewrite queue itself is rewritten.
+ */
 export function groupsByPurge(model: LogModel): Script {
   const garbage = Array.from({ length: 30 }, (_, at) => 1_000 + at)
   const entries = Array.from({ length: 20 }, () => ({ kind: 'bytes', bytes: Uint8Array.of(1) }) as const)
@@ -23,7 +26,7 @@ export function groupsByPurge(model: LogModel): Script {
   ]
 }
 
-/** Entries of region 1, `dataBytes` each. */
+/** Returns a step that appends `count` entries of `dataBytes` bytes each to region 1. */
 export function appendOf(model: LogModel, count: number, dataBytes: number): Step {
   const firstIndex = model.nextIndex(1) ?? model.floorIndex(1) + 1
   const entries = Array.from({ length: count }, (_, seed) => {
@@ -32,7 +35,7 @@ export function appendOf(model: LogModel, count: number, dataBytes: number): Ste
   return { type: 'write', changes: [{ type: 'append', region: 1, firstIndex, term: 1, entries }], sync: true }
 }
 
-/** All but the last entry of each region. */
+/** Returns a step that compacts all but the last entry of each region. */
 export function compactAll(model: LogModel): Step {
   const changes = model.dump().flatMap(({ region, last }) => {
     return last === null ? [] : [{ type: 'compact' as const, region, index: last }]

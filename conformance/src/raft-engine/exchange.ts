@@ -9,13 +9,13 @@ import type { LogPeer } from './peers.ts'
 import { type RandomScriptOptions, randomScript } from './random-script.ts'
 import type { OpenOptions, Script, Step } from './script.ts'
 
-/** The sequence of operations that produces a directory. */
+/** A sequence of operations that produces a log directory in a particular state. */
 export interface History {
   readonly name: string
   readonly formatVersions: readonly (1 | 2)[]
   /** Requires a writer that can rewrite queues on demand. */
   readonly onDemand?: boolean
-  /** Rewritten data may reappear: see `firstDifferenceAfterPurge`. */
+  /** Whether data is rewritten. Rewritten data may reappear after a purge: see `firstDifferenceAfterPurge`. */
   readonly copies: boolean
   readonly replacesTails: boolean
   /** Readers without atomic groups mistake their markers for user data, and are skipped. */
@@ -24,12 +24,15 @@ export interface History {
   readonly writeCount: number
   readonly maxDataBytes: number
   readonly between?: RandomScriptOptions['between']
-  /** The engine is closed and reopened after every this many writes. */
+  /** If set, the engine is closed and reopened after this many writes, repeatedly. */
   readonly reopenEvery?: number
   /** Format version of the first open, if it differs from that of the case. */
   readonly firstFormatVersion?: 1
   readonly end?: (model: LogModel) => Script
-  /** Describes which property that this history should produce is missing from the directory, if any. */
+  /**
+   * Checks that the directory is in the state that this scenario should produce. Returns a description of what is
+   * missing, or `undefined`.
+   */
   missing(survey: DirectorySurvey, writer: LogPeer): string | undefined
 }
 
@@ -100,7 +103,8 @@ export const histories: readonly History[] = [
     formatVersions: [2],
     copies: true,
     replacesTails: true,
-    // Large enough to recycle all files purged in one go, so that the spare files adjoin the log.
+    // Large enough to recycle all files of one purge, so that the recycled files' sequence numbers are contiguous with
+    // the log.
     open: { ...smallFiles, purgeThreshold: 262_144 },
     writeCount: 400,
     maxDataBytes: 4_000,
@@ -140,7 +144,7 @@ export const histories: readonly History[] = [
       { step: { type: 'rewrite-append' }, every: 30 },
       { step: { type: 'rewrite-rewrite' }, every: 45 },
     ],
-    // One region that is sure not to fit into one batch.
+    // Append enough to one region that its rewrite cannot fit in one batch.
     end: (model) => [appendOf(model, 8, 50_000), { type: 'rewrite-append' }, { type: 'rewrite-rewrite' }],
     missing: ({ hasAtomicGroups }) => (hasAtomicGroups ? undefined : 'no atomic group'),
   },
@@ -161,7 +165,7 @@ export const histories: readonly History[] = [
 
 export interface ExchangeCase {
   readonly writer: LogPeer
-  /** All of them, the writer too. */
+  /** All implementations, including the writer. */
   readonly peers: readonly LogPeer[]
   readonly history: History
   readonly formatVersion: 1 | 2
@@ -175,8 +179,9 @@ export class ExchangeError extends Error {
 }
 
 /**
- * One peer writes a directory. Every peer that can read it must find exactly what was written. Then each continues
- * writing to a copy, and again all must agree. Returns the readers.
+ * Runs one interoperability case. One implementation writes a directory, and every implementation that can read it must
+ * find exactly what was written. Each reader then continues writing to a copy, and all readers must agree again.
+ * Returns the readers.
  */
 export async function exchange(test: ExchangeCase): Promise<readonly LogPeer[]> {
   const { writer, history, formatVersion } = test
@@ -238,7 +243,7 @@ export async function exchange(test: ExchangeCase): Promise<readonly LogPeer[]> 
   return readers
 }
 
-/** Whether a writer can bring a directory into that state. */
+/** Whether an implementation can run the scenario in the given format version. */
 export function canWrite(peer: LogPeer, history: History, formatVersion: 1 | 2): boolean {
   if (!history.formatVersions.includes(formatVersion) || !canRead(peer, history, formatVersion)) return false
   if (history.atomicGroups && !peer.marksGroupsIn.includes(formatVersion)) return false
@@ -251,7 +256,10 @@ function canRead(peer: LogPeer, history: History, formatVersion: 1 | 2): boolean
   return peer.formatVersions.includes(formatVersion)
 }
 
-/** Each reads a copy of its own: reading may change a directory. Returns what they all found. */
+/**
+ * Checks that all readers find the expected contents, and returns those contents. Each reader gets its own copy,
+ * because opening a directory may modify it.
+ */
 async function readByAll(
   directory: string,
   dir: string,

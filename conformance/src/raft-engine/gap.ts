@@ -12,9 +12,10 @@ import { randomScript } from './random-script.ts'
 import type { Script } from './script.ts'
 
 /**
- * After a crash, the newer crate can leave spare files with old numbers, then a gap, then the log. It silently drops
- * the files before the gap. A deleted file looks the same, so our engine rejects such a directory, unless its recovery
- * mode tolerates any corruption.
+ * Checks the handling of a gap in the file sequence numbers. After a crash, the newer crate can leave recycled files
+ * with old numbers, then a gap, then the log, and on recovery it silently drops the files before the gap. A deleted
+ * file is indistinguishable from this, so our engine rejects such a directory unless the recovery mode is
+ * `tolerate-any-corruption`.
  */
 export async function exchangeGap(writer: LogPeer, seed: number): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-exchange-gap-'))

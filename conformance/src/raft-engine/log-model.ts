@@ -1,7 +1,7 @@
 import { dataBytes, encodeEntry, toHex } from './data.ts'
 import type { ScriptChange } from './script.ts'
 
-/** One region as a dump shows it. */
+/** The contents of one region in a dump of the log. */
 export interface RegionDump {
   readonly region: number
   readonly first: number | null
@@ -18,7 +18,7 @@ interface ModelRegion {
   pairs: Map<string, string>
 }
 
-/** What scripts should leave behind, kept in the simplest way: no files, no queues. */
+/** An in-memory reference model of the log contents that scripts should produce. It has no files or queues. */
 export class LogModel {
   private readonly regions = new Map<number, ModelRegion>()
 
@@ -41,7 +41,7 @@ export class LogModel {
     return log === undefined || log.payloads.length === 0 ? undefined : log.first + log.payloads.length
   }
 
-  /** Where a log that was compacted to nothing ended; 0 for one that never was. */
+  /** For a fully compacted log, the index after its last entry. 0 if the region has no log. */
   floorIndex(region: number): number {
     return this.regions.get(region)?.first ?? 0
   }
@@ -82,7 +82,7 @@ export class LogModel {
     }
   }
 
-  /** Regions that hold anything, in the order of their numbers. */
+  /** Returns the non-empty regions, ordered by region ID. */
   dump(): readonly RegionDump[] {
     return [...this.regions]
       .sort(([left], [right]) => left - right)
@@ -97,7 +97,7 @@ export class LogModel {
   }
 }
 
-/** Engines differ in whether they list empty regions, which makes no other difference to callers. */
+/** Used to drop empty regions from dumps, because engines differ in whether they list them. */
 export function isNotEmpty({ entries, pairs }: RegionDump): boolean {
   return entries.length > 0 || pairs.length > 0
 }
@@ -107,7 +107,7 @@ export function firstDifference(expected: readonly RegionDump[], got: readonly R
   const wanted = new Map(expected.map((region) => [region.region, region]))
   for (const region of got) {
     const other = wanted.get(region.region)
-    if (other === undefined) return `region ${region.region} should not be there: ${shape(region)}`
+    if (other === undefined) return `unexpected region ${region.region}: ${shape(region)}`
     wanted.delete(region.region)
     if (JSON.stringify(other) === JSON.stringify(region)) continue
     const part = other.entries.find(([, payload], at) => region.entries[at]?.[1] !== payload)
@@ -125,9 +125,9 @@ export function firstDifference(expected: readonly RegionDump[], got: readonly R
 }
 
 /**
- * Like `firstDifference`, for purged directories. Compact and Del commands live only in the append queue, so once their
- * file is gone, data rewritten before them reappears after a restart (raft-engine issue 141; Raft tolerates this).
- * Nothing else may be added, and nothing may be missing.
+ * Like `firstDifference`, for purged directories. Compact and Del commands exist only in the append queue, so once
+ * their file is purged, data that was rewritten before them reappears after a restart (raft-engine issue 141; Raft
+ * tolerates this). No other extra data is allowed, and no data may be missing.
  */
 export function firstDifferenceAfterPurge(
   expected: readonly RegionDump[],
@@ -136,7 +136,7 @@ export function firstDifferenceAfterPurge(
   const wanted = new Map(expected.map((region) => [region.region, region]))
   const trimmed = got.flatMap((region) => {
     const other = wanted.get(region.region)
-    // Compacted to nothing, and then its keys deleted: all of it may be back.
+    // The region was fully compacted and its keys were deleted, so any of its data may have reappeared.
     if (other === undefined) return []
     const keys = new Set(other.pairs.map(([key]) => key))
     const entries = region.entries.filter(([index]) => other.first === null || index >= other.first)

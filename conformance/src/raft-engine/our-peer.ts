@@ -25,7 +25,7 @@ export const ourPeer: LogPeer = {
         engine = await open(dir, step.options)
         continue
       }
-      assert(engine !== undefined, 'a script opens first')
+      assert(engine !== undefined, 'a script must start with an open step')
       switch (step.type) {
         case 'write':
           await engine.write(step.changes.map(changeOf), { sync: step.sync })
@@ -34,7 +34,7 @@ export const ourPeer: LogPeer = {
           await engine.purge()
           break
         case 'crash': {
-          // What the files hold now is what a process that ends here leaves behind.
+          // Simulate a crash: copy the files before closing the engine, and then restore the copy.
           const left = `${dir}.left`
           await cp(dir, left, { recursive: true })
           await engine.close()
@@ -51,7 +51,7 @@ export const ourPeer: LogPeer = {
   dump: (dir) => dumpOurs(dir),
 }
 
-/** All that our engine finds in a directory. */
+/** Dumps the contents of a directory using our engine. */
 export async function dumpOurs(dir: string, recoveryMode?: RecoveryMode): Promise<readonly RegionDump[]> {
   const engine = await open(dir, {}, recoveryMode)
   try {

@@ -5,16 +5,19 @@ import { isNotEmpty, type RegionDump } from './log-model.ts'
 import type { Script } from './script.ts'
 import { scriptText } from './script.ts'
 
-/** One implementation of the format. */
+/** An implementation of the Raft Engine file format. */
 export interface LogPeer {
   readonly name: string
   /** Versions that it reads and writes. */
   readonly formatVersions: readonly (1 | 2)[]
   /** Can rewrite a queue on demand. */
   readonly rewritesOnDemand: boolean
-  /** Peers without this mistake atomic group markers for region data. */
+  /** If false, the implementation mistakes atomic group markers for region data. */
   readonly knowsAtomicGroups: boolean
-  /** Format versions in which it writes atomic groups. Our V1 is for TiKV 6.1, which does not support them. */
+  /**
+   * Format versions in which the implementation writes atomic groups. Our engine omits them in version 1, which TiKV
+   * 6.1 must be able to read.
+   */
   readonly marksGroupsIn: readonly (1 | 2)[]
   /** Preallocates files. */
   readonly preallocates: boolean
@@ -28,13 +31,13 @@ export interface LogPeer {
    * reports.
    */
   run(dir: string, script: Script, scriptPath: string): Promise<void>
-  /** All that the directory holds, empty regions left out. May change the directory. */
+  /** Dumps the non-empty regions of a directory. May modify the directory. */
   dump(dir: string): Promise<readonly RegionDump[]>
 }
 
 const maxProgramMs = 60_000
 
-/** One version of the crate, in its program. */
+/** Wraps the test program of one version of the Rust crate. */
 export function cratePeer(
   name: string,
   program: ClientProgram,

@@ -11,18 +11,18 @@ export interface RandomScriptOptions {
   readonly open: OpenOptions
   /** Steps inserted between writes, each once per `every` writes. */
   readonly between?: readonly { readonly step: Step; readonly every: number }[]
-  /** Appends replace the end of a log occasionally, as when a leader changed. */
+  /** If true, appends occasionally overwrite the tail of a log, as after a leader change. */
   readonly replacesTails: boolean
   /**
    * A compaction occasionally empties a log, which then continues at a higher index, as after a snapshot. Never set
    * this if queues are rewritten: a Compact lost with its file can leave a hole that makes the crate panic.
    */
   readonly emptiesLogs: boolean
-  /** Largest data of an entry, in bytes. */
+  /** Maximum size of an entry's data, in bytes. */
   readonly maxDataBytes: number
 }
 
-/** Numbers whose varints have different lengths, up to the largest that a `number` holds exactly. */
+/** Region IDs whose varints have different lengths, up to `Number.MAX_SAFE_INTEGER`. */
 const regions = [1, 2, 3, 127, 128, 300, 2 ** 31 + 7, 2 ** 53 - 1]
 const keys = ['R', 'S', 'state', 'x'.repeat(200)].map((key) => new TextEncoder().encode(key))
 
@@ -64,14 +64,15 @@ function randomChange(
   }
   const replaces = replacesTails && first !== undefined && next !== undefined && randomBelow(random, 8) === 0
   const overlap = replaces ? randomBelow(random, next - first) : 0
-  // A snapshot only leads forward; back below what was compacted, 0.2.0 writes but cannot recover (it panics).
+  // An empty log restarts at a higher index, as after a snapshot. Version 0.2.0 accepts an index below the compacted
+  // range, but panics on recovery.
   const firstIndex = next === undefined ? model.floorIndex(region) + 1 + randomBelow(random, 1_000) : next - overlap
   const entries = Array.from({ length: 1 + randomBelow(random, 6) }, () => randomData(random, maxDataBytes))
   return { type: 'append', region, firstIndex, term: 1 + randomBelow(random, 300), entries }
 }
 
 function randomData(random: Random, maxBytes: number): Data {
-  // Mostly small: the large ones are there for block sizes and thresholds.
+  // Most entries are small. The occasional large entry exercises block sizes and thresholds.
   const length =
     randomBelow(random, 10) === 0 ? randomBelow(random, maxBytes) : randomBelow(random, Math.min(maxBytes, 300))
   if (length < 4) return { kind: 'bytes', bytes: new Uint8Array(length).fill(length) }

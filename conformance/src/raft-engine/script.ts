@@ -1,12 +1,12 @@
 import { type Data, dataText, toHex } from './data.ts'
 
-/** What differs from the defaults when a directory is opened. Sizes are bytes. */
+/** Overrides of the default engine options. Sizes are in bytes. */
 export interface OpenOptions {
   readonly formatVersion: 1 | 2
   readonly targetFileSize?: number
   readonly purgeThreshold?: number
   readonly purgeRewriteThreshold?: number
-  /** 0 compresses nothing, 1 everything. */
+  /** 0 disables compression, and 1 compresses every batch. */
   readonly compressionThreshold?: number
 }
 
@@ -24,19 +24,22 @@ export type ScriptChange =
   | { readonly type: 'clean'; readonly region: number }
 
 export type Step =
-  /** Closes what is open. */
+  /** Opens the engine, closing it first if it is open. */
   | { readonly type: 'open'; readonly options: OpenOptions }
-  /** One batch. */
+  /** Writes one batch. */
   | { readonly type: 'write'; readonly changes: readonly ScriptChange[]; readonly sync: boolean }
   | { readonly type: 'purge' }
   /** Copies a whole queue into the rewrite queue. Only the newer crate supports this. */
   | { readonly type: 'rewrite-append' | 'rewrite-rewrite' }
-  /** Leaves the directory as it is, nothing closed. The last step. */
+  /** Exits without closing the engine. Must be the last step. */
   | { readonly type: 'crash' }
 
 export type Script = readonly Step[]
 
-/** In the grammar of `raft-engine-rs/src/script.rs`. `formatVersion` is left out for a program that knows one only. */
+/**
+ * Formats a script in the grammar of `raft-engine-rs/src/script.rs`. Pass `withFormatVersion: false` for a program that
+ * supports only one format version.
+ */
 export function scriptText(script: Script, withFormatVersion: boolean): string {
   return script.flatMap((step) => stepLines(step, withFormatVersion)).join('\n')
 }

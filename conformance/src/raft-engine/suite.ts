@@ -6,17 +6,20 @@ import { exchangeGap } from './gap.ts'
 import { ourPeer } from './our-peer.ts'
 import { cratePeer, type LogPeer } from './peers.ts'
 
-/** The seed of a run that names none. */
+/** The seed if `--seed` is not given. */
 const defaultSeed = 6001
 const longSeedCount = 20
-/** Cases wait for the disk most of the time. */
+/** Number of cases that run concurrently. They mostly wait for the disk. */
 const caseConcurrency = 3
 
 export const raftEngineSuites: readonly Suite[] = [
   { name: 'raft-engine', languages: ['raft-engine'], run: exchangeAll },
 ]
 
-/** Every writer x version x compression x history, each read and continued by all who can. */
+/**
+ * Runs every combination of writer, format version, compression and scenario. Each result is read and continued by
+ * every implementation that supports it.
+ */
 async function exchangeAll({ programs, tally, long, seed }: SuiteContext): Promise<void> {
   const peers: readonly LogPeer[] = [
     cratePeer('0.2.0', programs.get('raftEngine02'), {
@@ -77,7 +80,7 @@ async function convertEach(
   const name = `raft-engine/${writer.name}-converted`
   try {
     for (const seed of seeds) await exchangeConverted(writer, peers, seed)
-    tally.pass(name, 'into either version, and read as before')
+    tally.pass(name, 'converted to both format versions with unchanged contents')
   } catch (error) {
     tally.fail(name, errorMessage(error))
   }

@@ -1,7 +1,10 @@
 import { StrataError } from '@stratakv/core'
 import type { ScenarioCommand } from '@stratakv/testkit'
 
-/** An unknown command or invalid arguments. This is not node output: the file cannot be run. */
+/**
+ * An unknown command or invalid arguments in a scenario file. Unlike a node's error, it is not part of the expected
+ * output, and aborts the file.
+ */
 export class ScenarioCommandError extends StrataError {
   readonly code = 'SCENARIO_COMMAND'
 }
@@ -16,7 +19,7 @@ export class Arguments {
     this.#command = command
   }
 
-  /** The next argument without a value. */
+  /** Consumes the next positional argument. `what` describes it in the error message. */
   next(what: string): string {
     const bare = this.rest
     const found = bare[0]

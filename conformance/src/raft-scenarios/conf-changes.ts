@@ -26,7 +26,7 @@ const types: Readonly<Record<string, ConfChangeType>> = {
   u: 'update-node',
 }
 
-/** `v1 l2 r3`, over several lines or none. */
+/** Parses whitespace-separated changes such as `v1 l2 r3`. The text may span several lines or be empty. */
 export function parseChanges(text: string): ConfChangeSingle[] {
   return text
     .split(/\s+/)

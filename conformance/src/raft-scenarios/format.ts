@@ -34,7 +34,7 @@ export function readyText(ready: Ready): string {
   return text === '' ? '<empty Ready>\n' : `Ready MustSync=${mustSync}:\n${text}`
 }
 
-/** Lines after the first are indented. No line break at the end. */
+/** Formats a message. Continuation lines are indented, and there is no trailing newline. */
 export function messageText(message: Message): string {
   const { from, to, type, term, logTerm, index, reject, rejectHint, commit, vote, entries, snapshot, responses } =
     message
@@ -84,7 +84,7 @@ function nodeText(id: NodeId): string {
   return id === 0 ? 'None' : formatId(id)
 }
 
-/** As Go's `%q` prints bytes. */
+/** Quotes bytes like Go's `%q`. */
 function quoted(data: Uint8Array): string {
   let text = ''
   for (const byte of data) {

@@ -127,7 +127,7 @@ export class Interaction {
     }
   }
 
-  /** Until nothing is left to do. */
+  /** Processes Readies, messages and storage work of the given nodes until none is left. */
   stabilize(ids: readonly NodeId[]): void {
     for (let isDone = false; !isDone; ) {
       isDone = true
@@ -167,7 +167,7 @@ export class Interaction {
   }
 }
 
-/** One after the other, each under its title if there are several. */
+/** Runs `run` for each node in the arguments. With several nodes, each node's output gets a title. */
 function forEach(environment: Interaction, args: Arguments, title: string, run: (id: NodeId) => void): void {
   const ids = args.takeRest().map(Number)
   for (const id of ids) {

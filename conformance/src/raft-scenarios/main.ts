@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { ScenarioSyntaxError } from '@stratakv/testkit'
 import { runScenarioText } from './scenario-run.ts'
 
-/** The default location, next to the checkout. The files belong to another project. */
+/** Default location of etcd's scenario files, next to this checkout. They are not part of this repository. */
 const sharedDirectory = fileURLToPath(new URL('../../../../shared/conformance/etcd-raft', import.meta.url))
 
 /**
@@ -52,7 +52,10 @@ async function runFile(file: string, name: string): Promise<boolean> {
   return false
 }
 
-/** Lines that are only expected with `-`, those only printed with `+`, around what both begin and end with. */
+/**
+ * Formats a simple diff: up to three common lines of context, then the expected lines (`-`) and the actual lines (`+`)
+ * between the common prefix and suffix.
+ */
 export function difference(expected: string, actual: string): string {
   const left = expected.split('\n')
   const right = actual.split('\n')
@@ -66,7 +69,7 @@ export function difference(expected: string, actual: string): string {
   return [...before, ...missing, ...extra].join('\n')
 }
 
-/** A file, or all in a directory and below, in order; undefined where there is nothing. */
+/** Returns `path` if it is a file, or all `.txt` files below it, sorted. Returns `undefined` if it does not exist. */
 async function scenarioFiles(path: string): Promise<string[] | undefined> {
   const found = await stat(path).catch(() => undefined)
   if (found === undefined) return undefined

@@ -3,7 +3,7 @@ import type { ScenarioCommand } from '@stratakv/testkit'
 import { Arguments, ScenarioCommandError } from './arguments.ts'
 import { parseChanges } from './conf-changes.ts'
 
-/** Changes of membership, one after the other; each command is an entry of the log. */
+/** Runs etcd's confchange scenarios. Each command is a membership change that counts as one log entry. */
 export class MembershipScenario {
   #members: Members = { membership: noMembership, progress: new Map() }
   #lastIndex = 0

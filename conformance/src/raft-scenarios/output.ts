@@ -32,7 +32,7 @@ export class ScenarioOutput implements RaftLogger {
     this.#text += text
   }
 
-  /** What `run` prints is indented. */
+  /** Calls `run` and indents its output. */
   indented(run: () => void): void {
     const before = this.#text
     this.#text = ''

@@ -15,7 +15,8 @@ const voteNames: Readonly<Record<VoteResult, string>> = {
 export function runQuorumCommand(command: ScenarioCommand): string {
   const args = new Arguments(command)
   const incoming = args.ids('cfg') ?? []
-  // `zero` is a joint configuration whose second half is empty: with it the incoming half decides alone.
+  // `cfgj=zero` is a joint configuration with an empty outgoing half, so the incoming half alone determines the
+  // result.
   const second = args.text('cfgj') === 'zero' && args.list('cfgj')?.length === 1 ? [] : (args.ids('cfgj') ?? [])
   const voters: JointVoters = { incoming: new Set(incoming), outgoing: new Set(second) }
   const ids = [...new Set([...incoming, ...second])]
@@ -56,7 +57,7 @@ function sameCount(ids: readonly NodeId[], texts: readonly string[]): void {
   }
 }
 
-/** One row per voter, with a bar as long as the number of those that are behind it. */
+/** Formats one row per voter, with a bar whose length is the number of voters with a lower acknowledged index. */
 function table(ids: readonly NodeId[], acked: ReadonlyMap<NodeId, number>): string {
   if (ids.length === 0) return '<empty majority quorum>'
   const rows = ids.map((id) => {

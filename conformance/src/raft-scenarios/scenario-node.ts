@@ -30,7 +30,7 @@ export interface ScenarioNodeOptions {
   readonly logger: RaftLogger
 }
 
-/** One node of a scenario, its storage, and the work that the storage has been given. */
+/** One node of a scenario, with its storage and its queues of pending append and apply work. */
 export class ScenarioNode {
   readonly raft: SyncNode | AsyncStorageNode
   readonly storage: ScenarioStorage
@@ -48,7 +48,7 @@ export class ScenarioNode {
     this.raft = isAsync ? new AsyncStorageNode(deps, options) : new SyncNode(deps, options)
   }
 
-  /** What a synchronous node does between the two halves of a Ready. */
+  /** Persists a Ready, as a synchronous node does between `ready()` and `advance()`. */
   write({ hardState, entries, snapshot }: Pick<Ready, 'hardState' | 'entries' | 'snapshot'>): void {
     if (hardState !== undefined) this.storage.setHardState(hardState)
     if (snapshot === undefined) this.storage.append(entries)

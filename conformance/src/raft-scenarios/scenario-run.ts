@@ -3,7 +3,7 @@ import { Interaction } from './interaction.ts'
 import { MembershipScenario } from './membership.ts'
 import { runQuorumCommand } from './quorum.ts'
 
-/** The result of a file: `at` is the line of the command that failed. */
+/** The result of running a scenario file. `at` is the line number of the command that failed. */
 export type ScenarioOutcome =
   | { readonly passed: true; readonly commandCount: number }
   | {

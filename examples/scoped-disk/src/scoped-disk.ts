@@ -15,9 +15,9 @@ import {
 } from '@stratakv/core'
 
 /**
- * Exposes a directory of `inner` as the root of a disk: `/a` here is `directory/a` there. Several stores or tenants can
- * share a disk without seeing each other, and a user of the scoped disk cannot reach anything outside it: a path with
- * `..` is rejected. Durability, locks, links and free space are those of the inner disk. The directory must exist.
+ * Exposes a directory of `inner` as the root of a file system, like chroot: `/a` maps to `directory/a`. Several stores
+ * or tenants can share a disk in isolation, and paths with `..` are rejected. Durability, locks, links and free space
+ * are those of `inner`. The directory must exist.
  */
 export function scopedDisk(inner: FileSystem, directory: string): FileSystem {
   return new ScopedDisk(inner, directory.replace(/\/+$/, ''))

@@ -19,15 +19,17 @@ import type { Database } from 'node-sqlite3-wasm'
 import { endOf, type Pin, SqliteIterator } from './sqlite-iterator.ts'
 import { type Statements, schema, sqlOf } from './sqlite-schema.ts'
 
-// A CommonJS module whose names Node cannot see from here: it is required, and typed by its own declarations.
+// Node cannot detect the named exports of this CommonJS module, so load it with `require` and apply its type
+// declarations.
 const sqlite = createRequire(import.meta.url)('node-sqlite3-wasm') as typeof import('node-sqlite3-wasm')
 
 /**
- * Opens or creates the engine in the directory `directory`. `fs` must be the real disk, where SQLite's own files are.
+ * Opens or creates the engine in `directory`. `fs` must be the real file system, because SQLite accesses its files
+ * directly.
  *
- * SQLite works on this thread: a synced write blocks it for as long as the disk takes.
+ * SQLite runs on the calling thread, so a synced write blocks the event loop.
  *
- * @throws FileLockedError when another process has it open
+ * @throws FileLockedError if another process has the directory open
  */
 export async function openSqliteEngine(deps: { readonly fs: FileSystem }, directory: string): Promise<KvEngine> {
   const { fs } = deps
@@ -60,7 +62,7 @@ class SqliteEngine implements KvEngine {
   #version: number
   /** Reader count per version. Only the newest version is ever pinned, so the first key is the oldest. */
   readonly #pins = new Map<number, number>()
-  /** Closed with the engine. */
+  /** Open snapshots and iterators, which are closed together with the engine. */
   readonly #readers = new Set<{ close(): void }>()
   #isOpen = true
   #failure: unknown
@@ -117,7 +119,7 @@ class SqliteEngine implements KvEngine {
 
   async syncWal(): Promise<void> {
     this.#checkOpen()
-    // A commit that changes nothing writes nothing and syncs nothing; this one rewrites a row of its own.
+    // SQLite does not sync a commit that changes nothing, so update a marker row to force the sync.
     this.#commit({ sync: true }, (version) => this.#statements.mark.run([version]))
   }
 
@@ -156,7 +158,7 @@ class SqliteEngine implements KvEngine {
     }
   }
 
-  /** One transaction, within this call: writes happen in the order of the calls because nothing is awaited in between. */
+  /** Runs `change` in one synchronous SQLite transaction. Nothing is awaited, so writes are applied in call order. */
   #commit({ sync }: EngineWriteOptions, change: (version: number) => void): void {
     this.#checkOpen()
     if (this.#failure !== undefined) {
@@ -164,7 +166,7 @@ class SqliteEngine implements KvEngine {
     }
     const version = this.#version + 1
     try {
-      // Unsynced, the log keeps its order, so that a crash loses the newest transactions whole.
+      // Even without a sync the WAL preserves order, so a crash loses only the newest transactions, each atomically.
       this.#database.exec(`pragma synchronous = ${sync ? 'full' : 'normal'}`)
       this.#database.exec('begin')
       change(version)
@@ -172,7 +174,7 @@ class SqliteEngine implements KvEngine {
       this.#statements.prune.run([oldest])
       this.#database.exec('commit')
     } catch (cause) {
-      // How much of it reached the log is unknown until the engine is reopened.
+      // How much of the transaction reached the WAL is unknown until the engine is reopened.
       this.#failure = cause
       if (this.#database.inTransaction) this.#database.exec('rollback')
       throw new EnginePoisonedError('a write failed: open the engine again', { cause })
@@ -211,7 +213,7 @@ class SqliteSnapshot implements EngineReader, EngineSnapshot {
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
     if (!this.#isOpen) throw new ClosedError('engine snapshot')
-    // The snapshot's pin holds the rows, and outlives the iterator.
+    // The iterator needs no pin of its own, because the snapshot's pin outlives it.
     const pin = { version: this.#pin.version, release() {} }
     const iterator: SqliteIterator = new SqliteIterator(this.#statements, pin, cf, options, () => {
       this.#iterators.delete(iterator)

@@ -11,7 +11,7 @@ import {
 } from '@stratakv/core'
 import type { Statements } from './sqlite-schema.ts'
 
-/** Rows fetched at once: at most this many, and at first as many as the caller expects. */
+/** Maximum number of rows per query. A seek fetches only `expectedCount` rows if that is lower. */
 const maxReadAheadCount = 32
 
 interface Row {
@@ -19,16 +19,19 @@ interface Row {
   readonly value: Uint8Array
 }
 
-/** Where a range of `family` ends, as a pair that can be compared with; an empty key is the end of the family. */
+/**
+ * Returns the exclusive upper bound of a range as a `(cf, key)` pair for SQL comparison. An empty key means the end of
+ * the column family.
+ */
 export function endOf(family: number, key: Uint8Array): [number, Uint8Array] {
   return key.length === 0 ? [family + 1, emptyBytes] : [family, key]
 }
 
-/** The least key that is greater. */
+/** Returns the smallest key that is greater than `key`. */
 const after = (key: Uint8Array) => concatBytes(key, Uint8Array.of(0))
 const larger = (left: Uint8Array, right: Uint8Array) => (compareBytes(left, right) >= 0 ? left : right)
 
-/** Held by a snapshot or iterator to keep the rows of its version. */
+/** Held by a snapshot or iterator to prevent the rows of its version from being pruned. */
 export interface Pin {
   readonly version: number
   release(): void
@@ -112,7 +115,7 @@ export class SqliteIterator implements EngineIterator {
     return row
   }
 
-  /** @param rest the range ahead of the current row */
+  /** @param remainingRange returns the range beyond the current row, in the given direction */
   #step(direction: 'forward' | 'backward', rest: () => [start: Uint8Array, end: Uint8Array]): boolean {
     if (!this.#isOpen) throw new ClosedError('engine iterator')
     this.#row()

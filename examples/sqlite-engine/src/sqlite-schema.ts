@@ -1,11 +1,15 @@
 import type { Statement } from 'node-sqlite3-wasm'
 
-/** `until` of a row that no later write has replaced: larger than any version, exact as a JavaScript number. */
+/**
+ * The `until` value of a row that has not been overwritten. It is larger than any version, and exactly representable as
+ * a JavaScript number.
+ */
 const currentUntil = Number.MAX_SAFE_INTEGER
 
 /**
- * A row is one value of one key for the versions `since <= version < until`; a version is one write. A snapshot is thus a
- * number, and what it sees stays until the last reader of its version is gone.
+ * The MVCC schema. Each write gets a new version, and a row holds the value of one key for the versions
+ * `since <= version < until`. A snapshot is just a version number, and its rows are kept until the last reader of that
+ * version is released.
  */
 export const schema: readonly string[] = [
   `create table if not exists entry (
@@ -18,7 +22,7 @@ export const schema: readonly string[] = [
   `delete from entry where until < ${currentUntil}`,
 ]
 
-/** Pairs of column family and key compare as one, which bounds a scan by the primary key alone. */
+/** The statements to prepare. `(cf, key)` is compared as a row value, so that the primary key alone bounds a scan. */
 export const sqlOf = {
   get: 'select value from entry where cf = ? and key = ? and since <= ? and until > ?',
   put: `insert or replace into entry (cf, key, since, until, value) values (?, ?, ?, ${currentUntil}, ?)`,

@@ -66,7 +66,7 @@ export function v2(): ApiVersion {
   }
 }
 
-/** The mode that the keys of such a request must have. @throws ApiVersionNotMatchedError */
+/** The key mode required for a request of this version and kind. @throws ApiVersionNotMatchedError */
 function modeFor(requestVersion: number, kind: CommandKind, command: string): KeyMode {
   if (requestVersion === 2) return kind
   // TiDB always sends V1 requests, regardless of the store's API version.

@@ -33,11 +33,11 @@ export interface ChangeCaptureDeps extends CaptureSource {
   observe(observer: RegionObserver): () => void
   /** The peer that leads a region, as far as this store knows. */
   leaderOf(regionId: RegionId): Peer | undefined
-  /** The last resolved timestamp of the region (see `resolve`); `undefined` if there is none yet. */
+  /** The region's last resolved timestamp (see `resolve`); `undefined` if there is none yet. */
   resolvedTs(regionId: RegionId): Timestamp | undefined
   /**
-   * Called when a subscriber is waiting for `resolve`: it has received a committed change, or has just finished its
-   * incremental scan. Called frequently. Must not throw.
+   * Requests a new resolved timestamp. Called when a subscriber has received a committed change or has just finished
+   * its incremental scan, and now waits for `resolve`. Called frequently. Must not throw.
    */
   onWaiting(): void
 }
@@ -58,7 +58,7 @@ const changeCaptureDepsCheck = is.object<ChangeCaptureDeps>({
  * Change data capture for the regions that this store leads. Without subscribers it observes no writes and has no
  * overhead.
  *
- * A subscription ends when the range or the leader of its region changes. The last event carries the error that the
+ * A subscription ends when the range or the leader of its region changes. Its last event carries the error that the
  * subscriber should act on.
  */
 export class ChangeCapture {
@@ -153,7 +153,7 @@ export class ChangeCapture {
   }
 
   #onWrite(subscriptions: ReadonlySet<Subscription>, { index, changes }: AppliedWrite): void {
-    // Subscribers of one kind share the rows.
+    // Rows are built once per kind (raw or transactional) and shared by its subscribers.
     const rowsOf = new Map<'raw' | 'transactional', readonly ChangeRow[]>()
     let isCommitted = false
     for (const subscription of [...subscriptions]) {
@@ -166,7 +166,7 @@ export class ChangeCapture {
         }
         if (subscription.onWrite(index, rows)) isCommitted = true
       } catch (error) {
-        // The write has a record that cannot be read. An observer must not throw.
+        // The write contains a corrupt record. End the subscription, because an observer must not throw.
         subscription.end(error as StrataError)
       }
     }
@@ -177,13 +177,14 @@ export class ChangeCapture {
     const { region } = change
     const regions = change.type === 'split' ? [region, ...change.created] : [region]
     this.#endAll(region.id, ({ epoch }) => {
-      // A conf change does not matter. Neither does an older version, which this store applies while catching up.
+      // Only a newer epoch version ends a subscription. A conf change keeps the version, and older versions are seen
+      // while this store catches up.
       if (region.epoch.version <= epoch.version) return undefined
       return new EpochNotMatchError(region.id, epoch, regions)
     })
   }
 
-  /** Ends the subscriptions of a region for which there is an error. */
+  /** Ends each subscription of the region for which `errorFor` returns an error. */
   #endAll(regionId: RegionId, errorFor: (request: SubscriptionRequest) => StrataError | undefined): void {
     for (const subscription of [...(this.#byRegion.get(regionId) ?? [])]) {
       const error = errorFor(subscription.request)

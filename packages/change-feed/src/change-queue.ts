@@ -4,7 +4,7 @@ import type { ChangeEvent, SubscriptionId } from './change-event.ts'
 export interface ChangeQueueOptions {
   /** The memory quota shared by all streams of the store. */
   readonly total: ByteQuota
-  /** Limit for this stream, so that one slow reader cannot use up the total. */
+  /** Memory limit for this stream, so that one slow reader cannot use up the shared quota. */
   readonly maxStreamBytes: number
   /**
    * Called when events are ready to be sent. `soon`: there are a few rows and more may follow, so batching saves work.
@@ -19,9 +19,12 @@ export interface ChangeQueueOptions {
  * subscribers that keep up.
  */
 const fractionUnderPressure = 1 / 16
-/** Scans pause while more than this is queued. It is enough to keep a fast reader busy while the next page is read. */
+/**
+ * High-water mark of the queue, above which incremental scans pause. It is enough to keep a fast reader busy while the
+ * next page is read.
+ */
 const scanHighWaterBytes = 4 * 1024 * 1024
-/** Queued rows of this size are sent without waiting for more. */
+/** Queued size at which rows are sent immediately instead of being batched. */
 const maxBatchBytes = 64 * 1024
 
 export const changeQueueCheck = is.implementing('ChangeQueue', 'tryReserve', 'reserve')
@@ -38,9 +41,11 @@ const changeQueueOptionsCheck = is.object<ChangeQueueOptions>({
 export class ChangeQueue {
   readonly #options: ChangeQueueOptions
   #events: ChangeEvent[] = []
-  /** The resolved timestamps in the queue. There is one such event at most. */
+  /** The timestamps of the queued `resolved` event. The queue holds at most one such event. */
   #resolved: Map<SubscriptionId, Timestamp> | undefined
-  /** This stream's share of the total quota, for queued events and for rows that are not queued yet. */
+  /**
+   * Bytes that this stream has reserved from the shared quota, for queued events and for rows that are not queued yet.
+   */
   #reservedBytes = 0
   #queuedBytes = 0
   #waiting: (() => void)[] = []
@@ -95,8 +100,9 @@ export class ChangeQueue {
   }
 
   /**
-   * Adds a resolved timestamp after all queued events. A slow reader receives fewer of them: none is added while an
-   * earlier one is queued before other events. The next timestamp supersedes it anyway.
+   * Queues a resolved timestamp after all queued events. It is dropped if an earlier `resolved` event is still queued
+   * ahead of other events, so a slow reader receives fewer timestamps. That is safe, because the next timestamp
+   * supersedes it.
    */
   resolve(id: SubscriptionId, timestamp: Timestamp): void {
     const last = this.#events.at(-1)

@@ -3,7 +3,8 @@ import type { Timestamp } from '@stratakv/core'
 /**
  * The transaction stage of a change.
  * - `prewrite`: a transaction has locked the key and is about to change it.
- * - `commit`: the transaction of an earlier `prewrite` is committed. A long value is only in the prewrite.
+ * - `commit`: the transaction of an earlier `prewrite` is committed. Unless the value is a short value, only the
+ *   prewrite row carries it.
  * - `rollback`: the transaction of an earlier `prewrite` was rolled back.
  * - `committed`: a self-contained change without a `prewrite`: a raw write, a one-phase commit, or a change committed
  *   before the subscription.
@@ -20,9 +21,9 @@ export interface ChangeRow {
   readonly startTs: Timestamp
   /** 0 in a prewrite and in a rollback. */
   readonly commitTs: Timestamp
-  /** Empty for a delete, and for a commit of a long value. */
+  /** Empty for a delete, and for a commit whose value is not a short value. */
   readonly value: Uint8Array
-  /** Raw keys only: Unix seconds, 0 = never. */
+  /** Expiry time of a raw key, in Unix seconds. 0 means that it never expires. */
   readonly expiresAtUnixSeconds: number
   /**
    * The timestamp at which to read the old value. `undefined` if the row has no old value, or if it is already loaded.
@@ -41,7 +42,7 @@ export function rowBytes({ key, value, oldValue }: ChangeRow): number {
 
 export const noBytes: Uint8Array = new Uint8Array(0)
 
-/** Avoids `slice()`, which returns a view for a Buffer. */
+/** Copies the bytes. It avoids `slice()`, which returns a view for a Buffer. */
 export function copyOf(bytes: Uint8Array): Uint8Array {
   const copy = new Uint8Array(bytes.length)
   copy.set(bytes)

@@ -18,7 +18,9 @@ export const maxPageRecords = 1024
 /** Size at which a page is full. The row that reaches it is still included. */
 export const maxPageBytes = 1024 * 1024
 
-/** Older versions of a key that are stepped over one by one before the cursor seeks the next key. */
+/**
+ * Number of `next` calls over the old versions of a key before the cursor falls back to a seek (TiKV's `SEEK_BOUND`).
+ */
 const stepsBeforeSeek = 8
 
 /** Moves the cursor past the remaining versions of `key`. */

@@ -13,7 +13,7 @@ export class CongestedError extends StrataError {
   }
 }
 
-/** Garbage collection may have removed changes that were committed after the checkpoint. */
+/** The checkpoint is below the GC safe point, so GC may have removed changes that were committed after it. */
 export class ChangesCollectedError extends StrataError {
   readonly code = 'CHANGE_FEED_CHANGES_COLLECTED'
   readonly regionId: RegionId

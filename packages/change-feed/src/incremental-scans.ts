@@ -27,14 +27,16 @@ export interface IndexedSnapshot {
   readonly index: LogIndex
 }
 
-/** What change capture needs to know of a store. */
+/** The store operations that change capture depends on. */
 export interface CaptureSource {
   readonly clock: Clock
   /** The API version of the store, which may be migrated to V2 at run time. */
   apiVersion(): ApiVersion
   /** Like `Kv.snapshot`: throws or rejects with a RegionError. */
   snapshot(context: KvContext): MaybePromise<IndexedSnapshot>
-  /** Fetches the GC safe point from PD. The request must be sent after the call. */
+  /**
+   * Fetches the GC safe point from PD. It must send a new request, and not reuse a cached value or a request in flight.
+   */
   safePoint(): Promise<Timestamp>
 }
 
@@ -101,8 +103,8 @@ export class IncrementalScans {
     const { snapshot, index } = await this.#deps.snapshot({ regionId, epoch })
     try {
       subscription.onScanStart(index)
-      // Fetch the safe point after taking the snapshot: anything that GC removed from the snapshot is below a safe
-      // point no later than this one.
+      // Fetch the safe point after taking the snapshot. Any version that GC removed before the snapshot is then below
+      // the fetched safe point.
       const safePoint = await this.#safePoint()
       if (checkpoint < safePoint) throw new ChangesCollectedError(regionId, checkpoint, safePoint)
       await this.#read(subscription, snapshot)
@@ -168,7 +170,7 @@ export class IncrementalScans {
   }
 }
 
-/** An empty bound is unbounded, and stays empty. */
+/** Encodes a range bound. An empty bound means unbounded and stays empty. */
 function encodedBound(key: Uint8Array): Uint8Array {
   return key.length === 0 ? key : encodeKey(key)
 }

@@ -4,7 +4,7 @@ import { type ChangeRow, noBytes } from './change-row.ts'
 import { RowArena } from './row-arena.ts'
 
 /**
- * The versions of raw keys that one write of a region adds. The rows share no memory with `changes`. A range delete
+ * Builds the rows for the raw key versions that one write adds. The rows share no memory with `changes`. A range delete
  * produces no rows, because it writes no versions.
  * @throws MalformedRawDataError
  */
@@ -21,7 +21,7 @@ export function rawRows(changes: readonly Modify[], apiVersion: ApiVersion): Cha
 }
 
 /**
- * The row of one stored version. An expired value is a put like any other: the row carries its expiry time.
+ * Builds the row for one stored version. An expired value is still reported as a put, with its expiry time.
  * @throws MalformedRawDataError
  */
 export function rawRow(
@@ -30,7 +30,7 @@ export function rawRow(
   apiVersion: ApiVersion,
   arena: RowArena,
 ): ChangeRow {
-  // At time 0 nothing has expired, so only a deletion has no value.
+  // Decode as of time 0, when nothing has expired, so that `undefined` can only mean a deletion.
   const written = apiVersion.decodeRawValue(storedValue, 0)
   return {
     stage: 'committed',

@@ -13,7 +13,7 @@ export interface LeaderView {
   readonly isLeadershipCertain: boolean
 }
 
-/** What the resolver needs from the component that runs a store's regions. */
+/** The raftstore operations that the resolved timestamp computation depends on. */
 export interface RegionLeaders {
   /**
    * Returns `undefined` unless this store leads the region and has applied everything committed in earlier terms. Also

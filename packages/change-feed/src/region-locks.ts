@@ -5,9 +5,9 @@ import { decodeLock, MvccCorruptionError } from '@stratakv/mvcc'
 const entryBytes = 96
 
 /**
- * The start timestamp of a transaction that may still change the locked key. `undefined` for other locks: a pessimistic
- * lock only reserves the key, and a `lock` changes nothing. Also `undefined` for bytes that are not a lock, since raw
- * API V1 clients may write anything to this column family.
+ * Returns the start timestamp of a put or delete lock. Returns `undefined` for pessimistic locks and locks of kind
+ * `lock`, which change no data. Also returns `undefined` for bytes that are not a lock, since raw API V1 clients may
+ * write anything to this column family.
  */
 export function changeStartTs(record: Uint8Array): Timestamp | undefined {
   try {
@@ -34,7 +34,7 @@ export class RegionLocks {
   #isInvalidated = false
   #isClosed = false
 
-  /** @param quota limits the locks of all regions together */
+  /** @param quota the memory quota shared by the lock trackers of all regions */
   constructor(quota: ByteQuota) {
     this.#quota = quota
   }
@@ -67,7 +67,10 @@ export class RegionLocks {
     return this.#minStartTs
   }
 
-  /** Returns false when the changes delete a range of locks. The region has to be scanned again then. */
+  /**
+   * Tracks the lock changes of a write. Returns false if the write deletes a range of locks, in which case the region
+   * must be scanned again.
+   */
   onWrite(changes: readonly Modify[]): boolean {
     for (const change of changes) {
       if (change.cf !== 'lock' || this.#isClosed) continue
@@ -154,7 +157,7 @@ export class RegionLocks {
   }
 }
 
-/** One character per byte, so the strings sort like the keys. */
+/** Converts a key to a string with one character per byte, so that the strings sort like the keys. */
 function toMapKey(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1')
 }

@@ -34,8 +34,8 @@ export interface ResolvedTimestampsDeps {
 
 export interface ResolvedTimestampsOptions {
   /**
-   * Memory quota for the locks of all regions. A region whose locks do not fit stops advancing, and is rescanned on
-   * each `advance` until they do.
+   * Memory quota for the locks of all regions. If a region's locks do not fit, its resolved timestamp stops advancing,
+   * and the region is rescanned on each `advance` until they fit.
    */
   readonly maxLockBytes: number
 }
@@ -56,7 +56,7 @@ interface LeaderRegion {
   region: Region
   readonly term: Term
   locks: RegionLocks
-  /** Valid for the region's current version. */
+  /** The last resolved timestamp. It is cleared when the region's epoch version changes. */
   latest: ResolvedRegion | undefined
 }
 
@@ -64,7 +64,10 @@ interface LeaderRegion {
 interface Candidate {
   readonly tracked: LeaderRegion
   readonly version: number
-  /** No write that chooses its own timestamp and was in flight when `advance` started commits at or below this. */
+  /**
+   * Upper bound for the new resolved timestamp: the timestamp from PD, lowered to the `minLockTs` of the writes that
+   * were in flight when `advance` started.
+   */
   readonly bound: Timestamp
 }
 
@@ -89,8 +92,8 @@ const resolvedTimestampsOptionsCheck = is.object<ResolvedTimestampsOptions>({ ma
  * its locks. So the resolved timestamp is the minimum of the new timestamp and the start timestamps of the put and
  * delete locks.
  *
- * A timestamp holds for one key range, so it is monotonic only within one term and epoch version of a region. A merge
- * can bring in older locks.
+ * A resolved timestamp applies to a specific key range, so it is monotonic only within one term and epoch version of a
+ * region. For example, a merge can bring in older locks.
  */
 export class ResolvedTimestamps implements RegionObserver {
   readonly #deps: ResolvedTimestampsDeps
@@ -169,8 +172,8 @@ export class ResolvedTimestamps implements RegionObserver {
     const timestamp = await placementDriver.timestamps(1)
     if (this.#isClosed) return
     const candidates: Candidate[] = []
-    // This and the lookup of in-flight writes are one synchronous step. A write that starts later gets a higher
-    // timestamp.
+    // Update max_ts and look up the in-flight writes without yielding, so that any write that starts later gets a
+    // higher timestamp.
     writes.updateMaxTs(timestamp)
     for (const id of regionIds) {
       const tracked = this.#tracked.get(id)
@@ -226,7 +229,8 @@ export class ResolvedTimestamps implements RegionObserver {
     // A scan that runs during a split would still find locks on keys that the region no longer owns, and they would
     // never be removed.
     if (type === 'split' && tracked.locks.isComplete) tracked.locks.keepWithin(region)
-    // After a merge: the source may have been led on another store, which alone knows its locks.
+    // A merge needs a rescan, because the source's leader may have been on another store, so its locks were not
+    // tracked here.
     else if (type === 'split' || type === 'merge') this.#scan(tracked)
   }
 
@@ -254,7 +258,8 @@ export class ResolvedTimestamps implements RegionObserver {
   }
 
   /**
-   * The view of the region's leader, if the region is still as it was when `advance` started and its locks are known.
+   * Returns the leader view if the region's term and version are unchanged since `advance` started, and its locks have
+   * been scanned.
    */
   #viewOf({ tracked, version }: Candidate): LeaderView | undefined {
     const { region, term, locks } = tracked
@@ -267,7 +272,8 @@ export class ResolvedTimestamps implements RegionObserver {
     const { region, term, appliedIndex } = view
     const { minStartTs } = tracked.locks
     const resolvedTs = minStartTs === undefined || minStartTs > bound ? bound : minStartTs
-    // An older transaction may have locked a key since. The previous resolved timestamp still holds.
+    // Never move backward. A transaction with an older start timestamp may have locked a key since, but the previous
+    // resolved timestamp remains valid.
     if (tracked.latest !== undefined && tracked.latest.resolvedTs >= resolvedTs) return
     tracked.latest = { region, term, resolvedTs, appliedIndex }
     this.safe.update(region, { appliedIndex, safeTs: resolvedTs })

@@ -1,12 +1,16 @@
 import type { Modify } from '@stratakv/core'
 import { copyOf, noBytes } from './change-row.ts'
 
-/** Large enough for many values, and small enough that a long-lived row pins little memory. */
+/**
+ * Maximum size of an arena block. It is large enough for many values, and small enough that a long-lived row pins
+ * little memory.
+ */
 const maxBlockBytes = 64 * 1024
 
 /**
- * Copies bytes for the rows of one write, or of one page of a scan. The copies share blocks of memory, because allocating an array for each value
- * takes several times as long as copying it. A block is freed with the last of its rows.
+ * An arena for the row values of one write, or of one page of a scan. The copies share blocks of memory, because
+ * allocating an array for each value takes several times as long as copying it. A block is freed when its last row is
+ * garbage collected.
  */
 export class RowArena {
   readonly #blockBytes: number

@@ -17,17 +17,17 @@ export interface ReadState {
 }
 
 interface Progress {
-  /** Version of the region's epoch for which the timestamps hold. */
+  /** The region's epoch version for which the timestamps are valid. */
   version: number
   /** Every commit at or below this timestamp is in the local engine. */
   safeTs: Timestamp
-  /** Ascending. Each takes effect once its index is applied locally. */
+  /** Read states whose index is not applied locally yet, in ascending order. */
   waiting: readonly ReadState[]
 }
 
 /**
- * Maximum number of pending states per region. A further one replaces the newest, so that the oldest can still take
- * effect.
+ * Maximum number of pending states per region. When the list is full, a new state replaces the newest one, so that the
+ * oldest can still take effect.
  */
 const maxWaitingCount = 8
 
@@ -57,8 +57,8 @@ export class SafeTimestamps implements RegionObserver {
   }
 
   /**
-   * Every commit at or below the returned timestamp is in the engine, and no such commit will ever be added. 0 means
-   * unknown. `appliedIndex` is the local replica's applied index.
+   * Returns the region's safe timestamp, or 0 if it is unknown. Every commit at or below it is in the engine, and no
+   * commit at or below it will be added. `appliedIndex` is the local replica's applied index.
    */
   at(regionId: RegionId, appliedIndex: LogIndex): Timestamp {
     checkArgument('regionId', regionId, is.unsigned)
@@ -95,9 +95,9 @@ export class SafeTimestamps implements RegionObserver {
     if (type === 'split') for (const created of change.created) this.#set(created, safeTs)
   }
 
-  /** Forgets the regions that have left this store. */
+  /** Drops the state of the regions that no longer have a replica on this store. */
   keepOnly(canReadLocally: (id: RegionId) => boolean): void {
-    checkArgument('canReadLocally', canReadLocally, is.function)
+    checkArgument('isLocal', canReadLocally, is.function)
     for (const id of this.#regions.keys()) if (!canReadLocally(id)) this.#regions.delete(id)
   }
 
@@ -114,8 +114,8 @@ export class SafeTimestamps implements RegionObserver {
 }
 
 /**
- * The safe timestamp when the region's version changes. The leader published all states of the old version before it
- * applied that change, so their entries precede it and are applied locally.
+ * The last safe timestamp of a region whose epoch version is changing. Pending states count too: the leader published
+ * them before it applied the change, so their entries precede the change and are already applied locally.
  */
 function finalSafeTs(progress: Progress | undefined): Timestamp {
   return progress?.waiting.at(-1)?.safeTs ?? progress?.safeTs ?? 0n

@@ -16,7 +16,7 @@ export class ScanLimiter {
   readonly #options: ScanLimiterOptions
   #runningCount = 0
   #waiting: (() => void)[] = []
-  /** When the rate limit has caught up with the bytes read so far. */
+  /** The time at which the rate limit will have paid for all bytes read so far. */
   #busyUntil: Instant = Number.NEGATIVE_INFINITY
 
   constructor(clock: Clock, options: ScanLimiterOptions) {

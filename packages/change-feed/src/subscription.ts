@@ -18,7 +18,7 @@ import { type ChangeRow, rowBytes } from './change-row.ts'
 import { CongestedError } from './errors.ts'
 
 export interface SubscriptionRequest extends SubscriptionId {
-  /** The region as the subscriber knows it. Only the version matters. */
+  /** The region's epoch as the subscriber knows it. Only the version is checked. */
   readonly epoch: RegionEpoch
   /** The subscription covers changes committed after this timestamp. */
   readonly checkpoint: Timestamp
@@ -41,7 +41,7 @@ type Buffered = BufferedRows | { readonly type: 'resolved'; readonly timestamp: 
 
 export interface SubscriptionDeps {
   readonly queue: ChangeQueue
-  /** Adds the old values to rows that were written. Rejects when the region can no longer be read on this store. */
+  /** Returns the given rows with their old values loaded. Rejects if the region can no longer be read on this store. */
   readonly readOldValues: (rows: readonly ChangeRow[]) => Promise<readonly ChangeRow[]>
   /** Called once, when the subscription ends. */
   readonly onEnd: () => void
@@ -101,7 +101,7 @@ export class Subscription {
   }
 
   /**
-   * Handles a write to the region. `all` may include rows outside the subscription. Returns true if the subscriber
+   * Handles a write to the region. `allRows` may include rows outside the subscription. Returns true if the subscriber
    * receives a row other than a prewrite.
    */
   onWrite(index: LogIndex, all: readonly ChangeRow[]): boolean {
@@ -123,7 +123,7 @@ export class Subscription {
   resolve(timestamp: Timestamp): void {
     if (this.#isEnded || !this.#isInitialized || timestamp <= this.#resolved) return
     this.#resolved = timestamp
-    // Only the last timestamp counts.
+    // A newer resolved timestamp supersedes one that is still at the end of the buffer.
     if (this.#buffered.at(-1)?.type === 'resolved') this.#buffered.pop()
     this.#buffered.push({ type: 'resolved', timestamp })
     this.#flush()
@@ -161,8 +161,8 @@ export class Subscription {
   }
 
   /**
-   * @param error sent to the subscriber as the last event. If omitted, the subscriber is gone and its events are
-   * dropped
+   * Ends the subscription. @param error sent to the subscriber as the last event. Omit it if the subscriber has
+   * disconnected; its queued events are then dropped
    */
   end(error?: StrataError): void {
     if (this.#isEnded) return

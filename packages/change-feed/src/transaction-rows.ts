@@ -17,11 +17,11 @@ import { RowArena } from './row-arena.ts'
 type Put = Extract<Modify, { type: 'put' }>
 
 /**
- * The changes that one write of a region makes to transactional keys. The rows share no memory with `changes`.
+ * Builds the rows for the changes that one write makes to transactional keys. The rows share no memory with `changes`.
  *
- * Locks that change nothing and GC records are omitted. A lock that is rewritten, for example by a heartbeat, emits its
- * prewrite again, unless it has a long value, which only the first write contains. (TiKV
- * `components/cdc/src/delegate.rs`.)
+ * Locks that change no data, and GC's deletes, are omitted. A lock that is rewritten, for example by a transaction
+ * heartbeat, emits its prewrite again, unless its value is in CF default, because only the first write contains that
+ * value. (TiKV `components/cdc/src/delegate.rs`.)
  * @throws MvccCorruptionError
  */
 export function transactionRows(changes: readonly Modify[]): ChangeRow[] {
@@ -38,7 +38,10 @@ export function transactionRows(changes: readonly Modify[]): ChangeRow[] {
   return rows
 }
 
-/** The row of a lock that was written, or that a scan has found. `value` is a long value. */
+/**
+ * Builds the prewrite row of a put or delete lock. `value` is the value from CF default, if the lock has no short
+ * value.
+ */
 export function lockRow(
   key: Uint8Array,
   lock: Lock,
@@ -55,13 +58,17 @@ export function lockRow(
     commitTs: 0n,
     value: arena.copy(lock.shortValue ?? value ?? noBytes),
     expiresAtUnixSeconds: 0,
-    // A pessimistic transaction may change what was committed after its start, but before it locked the key.
+    // A pessimistic transaction may overwrite a version committed after its start_ts, so its old value is read at
+    // for_update_ts.
     oldValueTs: isPessimisticTxn(lock) ? forUpdateTs : startTs,
     oldValue: undefined,
   }
 }
 
-/** The row of a self-contained put or delete. `value` is a long value. */
+/**
+ * Builds the `committed` row of a put or delete record. `value` is the value from CF default, if the record has no
+ * short value.
+ */
 export function committedRow(
   key: Uint8Array,
   { commitTs, write }: VersionedWrite,
@@ -97,8 +104,9 @@ function writtenRecord(
 }
 
 /**
- * True when the record at `at` commits a key that was prewritten by an earlier write. Such a commit removes the lock after it has put the
- * record. A one-phase commit has no lock of its own. It can find a pessimistic one, which it removes first: see `MvccTxn.commitDeferred`.
+ * True if the write record at `at` commits a key that an earlier write prewrote. Such a commit puts the record and then
+ * deletes the lock. A one-phase commit has no prewrite lock; if it finds a pessimistic lock, it deletes that before it
+ * puts the record. See `MvccTxn.commitDeferred`.
  */
 function endsPrewrite(changes: readonly Modify[], at: number): boolean {
   const next = changes[at + 1]
@@ -141,7 +149,10 @@ function rollbackRow(key: Uint8Array, startTs: Timestamp): ChangeRow {
   }
 }
 
-/** The long values in one write of a region. They appear in the order of the locks and records that they belong to. */
+/**
+ * Looks up the values that one write puts into CF default. They appear in the same order as the locks and write records
+ * that refer to them.
+ */
 class LongValues {
   readonly #changes: readonly Modify[]
   #at = 0
@@ -150,7 +161,10 @@ class LongValues {
     this.#changes = changes
   }
 
-  /** The value of a transaction for `key`. Searches from the last one that was found, and then from the beginning. */
+  /**
+   * Returns the value that the transaction `startTs` wrote for `key`. The search starts at the previous match and wraps
+   * around.
+   */
   find(key: Uint8Array, startTs: Timestamp): Uint8Array | undefined {
     const count = this.#changes.length
     for (let step = 0; step < count; step++) {

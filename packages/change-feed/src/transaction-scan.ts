@@ -29,7 +29,7 @@ export class TransactionScan implements ChangeScan {
   readonly #reader: MvccReader
   readonly #locks: EngineIterator
   readonly #writes: EngineIterator
-  /** For the rows of the current page. */
+  /** The arena for the rows of the current page. */
   #arena = new RowArena(maxPageBytes)
   #isStarted = false
 
@@ -106,7 +106,7 @@ export class TransactionScan implements ChangeScan {
   }
 }
 
-/** The same row with its old value. `key` is the row's key, encoded. */
+/** Returns the row with its old value loaded. `key` is the row's encoded key. */
 export function* oldValueSteps(reader: MvccReader, key: Uint8Array, row: ChangeRow): Steps<ChangeRow> {
   if (row.oldValueTs === undefined) return row
   const before = yield* reader.dataWriteSteps(key, row.oldValueTs)

@@ -1,8 +1,8 @@
 import { is, type Region, type Timestamp } from '@stratakv/core'
 
 /**
- * The store's in-flight writes that choose their own commit timestamps: async commits, one-phase commits and versioned
- * raw writes. They are not visible in the region's data yet.
+ * The concurrency manager's view of in-flight writes that choose their own commit timestamps: async commits, one-phase
+ * commits and versioned raw writes. They are not visible in the region's data yet.
  */
 export interface WritesInFlight {
   /** Raises `max_ts`: from this call on, no write chooses a timestamp at or below `timestamp`. */

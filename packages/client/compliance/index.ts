@@ -1,6 +1,6 @@
 /**
- * Client compliance suites, which must pass over every transport and against every server. A test file runs each with
- * one call.
+ * Client compliance suites, which must pass over every transport and against every server. Each suite is a function
+ * that a test file calls.
  *
  * @packageDocumentation
  */

@@ -16,11 +16,14 @@ export interface RawClientFixture {
   dispose(): Promise<void> | void
 }
 
-/** Features of the cluster. The tests also check the errors from a cluster without them. */
+/**
+ * Features of the cluster under test. If a feature is missing, the suite checks that using it fails with the expected
+ * error.
+ */
 export interface RawClientSupports {
-  /** `storage.enable-ttl`. */
+  /** True if `storage.enable-ttl` is set. */
   readonly ttl: boolean
-  /** RawChecksum is served. */
+  /** True if the server implements RawChecksum. */
   readonly checksum: boolean
   /** False if the client uses a keyspace, because API V2 has no column families. Default: true. */
   readonly columnFamilies?: boolean
@@ -177,7 +180,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
   })
 
   describe('raw: batches', () => {
-    test('returns values in key order, with missing and duplicate keys', async ({ raw }) => {
+    test('returns values in request order, with missing and duplicate keys', async ({ raw }) => {
       await raw.batchPut([
         { key: 'a', value: '1' },
         { key: 'c', value: '3' },

@@ -239,7 +239,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       reader.put('b', 'because a is 1')
       await other.txn((txn) => txn.put('a', '2'))
       expect(await failure(reader.commit())).toBeInstanceOf(WriteConflictError)
-      // A lock changes nothing.
+      // Locking a key does not change its value.
       await client.txn((txn) => txn.lock('a'))
       expect(textOf(await (await client.snapshot()).get('a'))).toBe('2')
     })

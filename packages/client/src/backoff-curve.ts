@@ -17,17 +17,17 @@ export type BackoffKind =
   | 'txn-lock-fast'
   | 'txn-not-found'
 
-/** `none`: exactly the exponential value; `equal`: between half of it and all of it. */
+/** `none` uses the exponential delay as is. `equal` picks a random delay between 50% and 100% of it. */
 export type Jitter = 'none' | 'equal'
 
-/** The first wait is `baseMs`. Each further one is twice as long, up to `capMs`. */
+/** Exponential backoff parameters. The first delay is `baseMs`, and each further delay doubles, up to `capMs`. */
 export interface BackoffCurve {
   readonly baseMs: number
   readonly capMs: number
   readonly jitter: Jitter
 }
 
-/** client-go's values. */
+/** The backoff parameters for each kind, taken from client-go. */
 export const backoffCurves: Readonly<Record<BackoffKind, BackoffCurve>> = {
   'tikv-rpc': { baseMs: 100, capMs: 2000, jitter: 'equal' },
   'pd-rpc': { baseMs: 500, capMs: 3000, jitter: 'equal' },
@@ -46,8 +46,8 @@ export const backoffCurves: Readonly<Record<BackoffKind, BackoffCurve>> = {
 }
 
 /**
- * Returns the backoff when a store requests at least `retryAfterMs`. Adds up to 25% jitter, so that clients rejected
- * together do not retry together.
+ * Returns the backoff to use when a store asks the client to wait at least `retryAfterMs`. Adds up to 25% jitter, so
+ * that clients rejected together do not retry together.
  */
 export function requestedBackoffMs(retryAfterMs: number, random: Random): number {
   return retryAfterMs + randomBelow(random, Math.ceil(retryAfterMs / 4) + 1)

@@ -67,8 +67,8 @@ interface Entry {
 /**
  * Creates a transport that sends commands in BatchCommands messages, over one stream per store. Commands submitted
  * together share a message: a single command is sent immediately, and batches grow with load. There is no fixed
- * batching delay (client-go has one for overloaded stores, off by default). Commands that BatchCommands does not
- * support are sent as unary calls, as are all commands while no stream can be opened.
+ * batching delay (client-go has an optional delay for overloaded stores). Commands that BatchCommands does not support
+ * are sent as unary calls, as are all commands while no stream can be opened.
  */
 export function batchTransport(deps: BatchTransportDeps, options: BatchTransportOptions): CommandTransport {
   const direct = directTransport(deps.rpc)
@@ -212,7 +212,7 @@ class BatchConnection {
   /**
    * Schedules sending the queued commands. With nothing in flight, they are sent in a microtask, so that a single
    * command is not delayed. Otherwise they are sent after all pending events, so that commands from different events
-   * share a message. With 64 callers, this yields five times as many gets per CPU second.
+   * share a message. With 64 concurrent callers, this batching gives five times as many gets per CPU second.
    */
   #scheduleFlush(): void {
     if (this.#isFlushing || this.#waiting.length === 0) return

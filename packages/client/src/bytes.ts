@@ -30,7 +30,10 @@ export const validBytes: Check = (value) => {
 
 const validKeys = is.arrayOf(validBytes)
 
-/** A detached view looks empty. Node 20 has no `ArrayBuffer.detached`, but the methods of such a view throw. */
+/**
+ * Detects a view of a detached buffer, which has length 0. Node 20 has no `ArrayBuffer.detached`, so this relies on the
+ * view's methods throwing.
+ */
 function isDetached(view: Uint8Array): boolean {
   try {
     if (view.length === 0) view.at(0)
@@ -66,7 +69,10 @@ export class ByteSlab {
     return keys.map((key) => this.copy(key))
   }
 
-  /** Only for validated bytes: a value of another type would corrupt the slab's offset. */
+  /**
+   * Copies without validation. The caller must have validated `bytes`, because a value of another type would corrupt
+   * the slab's offset.
+   */
   copy(bytes: Bytes): Uint8Array {
     if (typeof bytes === 'string') return this.#copyString(bytes)
     const length = bytes.length

@@ -48,7 +48,10 @@ export interface CallScopeOptions {
 /** Maximum number of backoffs listed in a BackoffExhaustedError. Earlier ones are only counted. */
 const maxHistory = 16
 
-/** Node warns about an eleventh listener on a signal. The module is looked up at run time, because the client also runs without Node. */
+/**
+ * Used to lift Node's limit of ten listeners per signal, above which it warns. The module is looked up at run time,
+ * because the client also runs outside Node.
+ */
 const nodeEvents = globalThis.process?.getBuiltinModule?.('node:events')
 
 /** Creates the call scopes of one client, and holds their shared dependencies. */
@@ -66,7 +69,7 @@ export class CallScopes {
   }
 
   open(options: CallScopeOptions): CallScope {
-    // A signal that a hundred calls share is not a leak: each call removes its listener when it ends.
+    // Many calls may share one signal. That is not a listener leak: each call removes its listener when it ends.
     if (options.signal !== undefined) nodeEvents?.setMaxListeners(0, options.signal)
     return new Call(this, options.maxBackoffMs, options.signal, undefined, undefined)
   }

@@ -2,7 +2,7 @@ import { ClosedError, type MaybePromise, type MethodDefinition, type Rpc, type R
 import type { BatchCommandsRequest_Request_Cmd } from '@stratakv/proto/tikvpb'
 import { ClientError } from './errors.ts'
 
-/** A command of tikvpb.Tikv as transports need it. */
+/** Describes a tikvpb.Tikv command for a {@link CommandTransport}. */
 export interface TransportCommand<Req, Res> {
   readonly method: MethodDefinition<Req, Res>
   /** Name of the command in BatchCommands. If omitted, the command is always sent as a unary call. */

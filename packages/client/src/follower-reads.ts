@@ -39,7 +39,10 @@ export class FollowerReads {
     this.#deps = deps
   }
 
-  /** Sends the read to one random follower. Returns `undefined` if there is none or it cannot serve the read. */
+  /**
+   * Sends the read to one random follower. Returns `undefined` if the region has no follower or the chosen follower
+   * cannot serve the read.
+   */
   async try<Req extends RegionRequest, Res extends RegionResponse>(
     scope: CallScope,
     command: RegionCommand<Req, Res>,

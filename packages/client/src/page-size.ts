@@ -3,12 +3,12 @@ import { CallRejectedError, ServerError } from './errors.ts'
 import type { KeyValue } from './raw-options.ts'
 import { KeyRejectedError } from './txn/errors.ts'
 
-/** Target size of a page: well below the limits of stores (64 MiB) and gRPC, and quick to send. */
+/** Target size of a page. It is well below the response limits of stores (64 MiB) and gRPC, and quick to send. */
 const maxPageBytes = 16 * 1024 * 1024
 
 /**
- * A rejected page is retried with its size divided by this. A store reads a page before rejecting it, so the size must
- * drop from thousands of pairs to one in few steps.
+ * Factor by which a rejected page shrinks before it is retried. It is large because a store reads the whole page before
+ * rejecting it, so going from thousands of pairs to one must take only a few retries.
  */
 const divisor = 8
 
@@ -61,8 +61,8 @@ export function smallerRequests<T>(error: unknown, keys: readonly T[]): readonly
 }
 
 /**
- * Stores report an oversized response only as text. Reads are safe to retry, so any textual error triggers a retry with
- * a smaller request.
+ * Stores report an oversized response only as an error string. Reads are safe to retry, so any such error triggers a
+ * retry with a smaller request.
  */
 function mayBeTooLarge(error: unknown): boolean {
   if (error instanceof ServerError || error instanceof KeyRejectedError) return true

@@ -51,7 +51,10 @@ export const validRawClientOptions = is.options<RawClientOptions>({
   atomic: is.boolean,
 })
 
-/** Stricter than {@link toByteRange}, because an unset variable must not widen a deletion. @throws InvalidArgumentError */
+/**
+ * Like {@link toByteRange}, but stricter, so that an accidentally undefined bound cannot widen a deletion. @throws
+ * InvalidArgumentError
+ */
 export function rangeToDelete(slab: ByteSlab, range: KeyRangeInput, { allowAll }: RawDeleteRangeOptions): KeyRange {
   const { start, end } = toByteRange(slab, range)
   for (const bound of ['start', 'end'] as const) {

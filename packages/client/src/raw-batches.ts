@@ -1,6 +1,6 @@
 import type { RegionGroup } from './region-requests.ts'
 
-/** One request of a batch call: positions in the caller's list whose keys are in one region. */
+/** One request of a batch call. `indexes` are the positions, in the caller's list, of the keys to send to `region`. */
 export interface RawChunk {
   readonly region: RegionGroup['region']
   readonly indexes: readonly number[]

@@ -93,8 +93,8 @@ export class RawClient {
   readonly #deps: RawClientDeps
   readonly #options: RawClientOptions
   /**
-   * Separate slabs for bytes that are needed during a call, for written bytes that a store in this process
-   * may keep, and for results: see {@link ByteSlab}.
+   * Separate slabs by lifetime (see {@link ByteSlab}): bytes needed only during a call, written bytes that an
+   * in-process store may keep, and results.
    */
   readonly #callBytes = new ByteSlab()
   readonly #writtenBytes = new ByteSlab()
@@ -464,10 +464,10 @@ export class RawClient {
 /** Powers of two from 16 bytes to 16 MiB. */
 const sizeBuckets = Array.from({ length: 21 }, (_, index) => 16 * 2 ** index)
 
-/** For requests that contain only keys: their number is limited, not their size. */
+/** Size function for key-only requests, which are limited by key count and not by size. */
 const keyCountOnly = () => 0
 
-/** Stores each value of a response at the position of its key. The server omits missing keys. */
+/** Stores each value of a response in `values`, at the position of its key in `keys`. The server omits missing keys. */
 function placePairs(
   pairs: readonly KeyValue[],
   keys: readonly Uint8Array[],

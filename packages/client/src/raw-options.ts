@@ -111,7 +111,10 @@ export interface RawClientOptions {
   readonly atomic: boolean
 }
 
-/** client-go's values (`rawkv/rawkv.go`), except `maxConcurrentRequests`, which client-go does not have. */
+/**
+ * The defaults are those of client-go (`rawkv/rawkv.go`), except `maxConcurrentRequests`, which client-go does not
+ * have.
+ */
 export const defaultRawClientOptions: RawClientOptions = {
   maxBackoffMs: 20_000,
   timeoutMs: 30_000,

@@ -28,7 +28,7 @@ export interface RawScan {
 }
 
 export interface RawPage {
-  /** In the scan's order. May be empty although more pairs follow. */
+  /** The pairs in scan order. May be empty even if more pairs follow. */
   readonly pairs: readonly KeyValue[]
   /** The remaining range, or `undefined` if the scan is complete. */
   readonly rest: KeyRange | undefined
@@ -120,7 +120,10 @@ export class RawRanges {
     return sum
   }
 
-  /** Visits the regions of a range in order, each with its part of the range. A region that has moved is looked up again. */
+  /**
+   * Visits the regions of a range in order, each with its part of the range. A region whose route is stale is looked up
+   * again.
+   */
   async #walk(
     scope: CallScope,
     range: KeyRange,
@@ -169,7 +172,7 @@ function restAfter(
   if (pairs.length < limit) return isReverse ? rangeBefore(region, range) : rangeAfter(region, range)
   // Copy the key, because the caller may modify it during the scan.
   const lastKey = new Uint8Array(pairs[pairs.length - 1]!.key)
-  // No key comes before the empty key. As an end, the empty key would mean "no limit".
+  // No key precedes the empty key, and using it as the end bound would mean "unbounded".
   if (isReverse && lastKey.length === 0) return undefined
   return isReverse ? { start: range.start, end: lastKey } : { start: keyAfter(lastKey), end: range.end }
 }

@@ -37,7 +37,10 @@ export interface RegionCacheOptions {
   readonly idleJitterMs: number
 }
 
-/** The times are client-go's (`internal/locate/region_cache.go`). 100,000 regions are a large cluster and take about 50 MB. */
+/**
+ * The idle times are those of client-go (`internal/locate/region_cache.go`). 100,000 regions correspond to a large
+ * cluster and use about 50 MB.
+ */
 export const defaultRegionCacheOptions: RegionCacheOptions = {
   maxRegions: 100_000,
   maxIdleMs: 600_000,
@@ -59,9 +62,9 @@ interface RunningLoad {
 export class RegionCache {
   readonly #deps: RegionCacheDeps
   readonly #options: RegionCacheOptions
-  /** In order of their start keys. */
+  /** Sorted by start key. */
   readonly #sorted: RegionRoute[] = []
-  /** In order of insertion: the first region was loaded longest ago. */
+  /** In insertion order, so the first entry is the oldest. */
   readonly #byId = new Map<RegionId, RegionRoute>()
   readonly #loads: RunningLoad[] = []
   readonly #operations: Counter
@@ -99,7 +102,7 @@ export class RegionCache {
   }
 
   /**
-   * Loads the region of `key` from PD. If an in-flight request may return the same region, waits for that first.
+   * Loads the region of `key` from PD. If an in-flight lookup may return the same region, waits for that lookup first.
    *
    * @throws BackoffExhaustedError, CallAbortedError
    */
@@ -111,8 +114,8 @@ export class RegionCache {
       const running = this.#loads.find((load) => this.#inOneGap(load.key, key))
       try {
         const route = await scope.withinBudget(running?.done ?? this.#fetch(key))
-        // A region that is older than a cached neighbor is not cached. It can still serve this call, because the store
-        // corrects a stale route.
+        // A region whose epoch is older than that of an overlapping cached region is not cached. This call can still
+        // use it, because the store responds to a stale route with a region error.
         if (route !== undefined && contains(route, key)) return route
         if (running !== undefined) continue
       } catch (error) {
@@ -147,7 +150,7 @@ export class RegionCache {
     const known = this.#byId.get(route.id)
     if (known !== undefined && isOlder(route, known)) return route
     if (known !== undefined && isSame(route, known)) {
-      // Keep the cached entry: it has learned the leader from the stores, which know of a new leader before PD does.
+      // Keep the cached entry: its leader may come from a store's response, which is more current than PD's view.
       known.expiresAt = this.#expiry(this.#deps.clock.now())
       return known
     }

@@ -51,15 +51,15 @@ export const nonRetryableStatuses: ReadonlySet<RpcStatusCode> = new Set([
   rpcStatus.invalidArgument,
   rpcStatus.notFound,
   rpcStatus.failedPrecondition,
-  // Nearly always a message that is larger than the other side accepts.
+  // Almost always caused by a message that exceeds the receiver's size limit.
   rpcStatus.resourceExhausted,
   rpcStatus.outOfRange,
   rpcStatus.unimplemented,
 ])
 
 /**
- * Result of one attempt, with its target store. Calls to the same region share a route, which may point to another
- * store by now.
+ * Result of one attempt, with the store it was sent to. The store is recorded because calls to the same region share a
+ * route, which may since have switched to another store.
  */
 type Outcome<Res> = { readonly store: StoreEntry } & ({ readonly response: Res } | { readonly error: unknown })
 
@@ -74,12 +74,12 @@ interface Attempts {
    * other.
    */
   notLeaderCount: number
-  /** Peers of this region that have failed. */
+  /** Number of this region's peers on which an attempt has failed. */
   failedPeerCount: number
   isUndetermined: boolean
   /**
-   * True after an attempt without a response. Later attempts are sent as unary calls, so that a request that broke a
-   * shared stream cannot do so again.
+   * True after an attempt got no response. Later attempts are sent as unary calls, so that a request that broke the
+   * shared BatchCommands stream cannot break it again.
    */
   hadNoResponse: boolean
 }
@@ -243,7 +243,10 @@ export class RegionDispatcher implements RegionRequests {
     }
   }
 
-  /** Sends the request until the region has served it or has changed. `outcome` is the result of an earlier attempt. */
+  /**
+   * Retries the request until it succeeds or the region's route becomes stale. `outcome` is the result of an earlier
+   * attempt, if any.
+   */
   async #callOneRegion<Req extends RegionRequest, Res extends RegionResponse>(
     scope: CallScope,
     command: RegionCommand<Req, Res>,
@@ -354,7 +357,8 @@ export class RegionDispatcher implements RegionRequests {
       ({ id, epoch }) =>
         id === route.id && (epoch.version < route.epoch.version || epoch.confVer < route.epoch.confVer),
     )
-    // A store that is behind is a follower that has not applied the change yet, so keep the route.
+    // If the store's epoch is older than ours, it is a follower that has not applied the change yet, so keep the
+    // route.
     if (!isBehind) {
       this.#cache.invalidate(route)
       for (const region of regions) {

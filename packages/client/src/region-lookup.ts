@@ -75,10 +75,10 @@ function groupsOf(routes: readonly RegionRoute[]): readonly RegionGroup[] {
   return [...groups].map(([region, indexes]) => ({ region, indexes }))
 }
 
-/** Number of 0xff bytes to append, roughly the length of a typical key. */
+/** Number of 0xff bytes that {@link keyJustBefore} appends, roughly the length of a typical key. */
 const tailBytes = 16
 
-/** A key close before `end`. If `end` ends with a zero byte, it is the last key before `end`. */
+/** Returns a key slightly less than `end`. If `end` ends with a zero byte, the result is its immediate predecessor. */
 function justBefore(end: Uint8Array): Uint8Array {
   if (end.length === 0) return new Uint8Array(tailBytes).fill(0xff)
   const lastByte = end[end.length - 1]!

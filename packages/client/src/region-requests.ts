@@ -15,15 +15,15 @@ export interface RegionResponse {
 /** One command of tikvpb.Tikv that is sent to a region. */
 export type RegionCommand<Req extends RegionRequest, Res extends RegionResponse> = TransportCommand<Req, Res>
 
-/** The keys of a list that one region holds. `indexes` are their positions in the list, in order. */
+/** The keys of a batch that belong to one region. `indexes` are their positions in the batch, in ascending order. */
 export interface RegionGroup {
   readonly region: Region
   readonly indexes: readonly number[]
 }
 
 /**
- * The region has split, merged or moved, so the caller must locate its keys again. The backoff has already been
- * applied.
+ * The region's route is stale (after a split, merge or peer move), so the caller must locate its keys again. The
+ * backoff has already been applied.
  */
 export type RegionMoved = 'moved'
 

@@ -16,7 +16,7 @@ export class RegionRoute implements Region {
   readonly endKey: Uint8Array
   readonly epoch: RegionEpoch
   readonly peers: readonly Peer[]
-  /** Permanently false once the region is known to have changed. */
+  /** Becomes false, and stays false, once the route is known to be stale. */
   isCurrent = true
   /** When the route expires. {@link RegionCache} extends this on use. */
   expiresAt = 0
@@ -56,7 +56,10 @@ export class RegionRoute implements Region {
     return this.#candidates.length
   }
 
-  /** Returns the context for requests without one. They can share it, because sent messages are never modified. */
+  /**
+   * Returns the default context, for requests that have no context of their own. They can share one object, because
+   * sent messages are never modified.
+   */
   context(timeoutMs: number): Context {
     if (this.#context?.maxExecutionDurationMs !== timeoutMs) this.#context = this.buildContext(undefined, timeoutMs)
     return this.#context!
@@ -101,5 +104,7 @@ export class RegionRoute implements Region {
   }
 }
 
-/** For a region without peers. Store 0 does not exist, so requests to it fail when its address is looked up. */
+/**
+ * Placeholder for a region without peers. Store 0 does not exist, so requests to it fail when its address is looked up.
+ */
 const noPeer: Peer = { id: 0, storeId: 0, role: 'voter' }

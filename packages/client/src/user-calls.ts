@@ -5,7 +5,7 @@ import { UndeterminedError } from './errors.ts'
 /** One kind of API call, e.g. `raw_get`. */
 export interface CallKind {
   readonly name: string
-  /** If true, a failure after which the call may have been executed becomes an UndeterminedError. */
+  /** If true, a call that fails but may have been executed rejects with UndeterminedError. */
   readonly isWrite: boolean
 }
 

@@ -16,16 +16,16 @@ export interface ClockComplianceOptions {
 }
 
 /**
- * Advances time until `isTrue` holds. On a busy machine a timer may fire very late; if it never fires, the test times
- * out.
+ * Advances time until `condition` returns true. On a busy machine a timer may fire very late; if it never fires, the
+ * test times out.
  */
 async function passUntil({ pass }: ClockFixture, isTrue: () => boolean): Promise<void> {
   while (!isTrue()) await pass(1)
 }
 
 /**
- * Compliance suite for {@link Clock}. A timer may fire late, but it must fire, never early, and never after one that is
- * due much later.
+ * Compliance suite for {@link Clock}. A timer may fire late, but it must fire. It must never fire early, or after a
+ * timer with a much later deadline.
  */
 export function clockCompliance(t: TestApi, options: ClockComplianceOptions): void {
   const { describe, it, expect } = t

@@ -2,7 +2,7 @@ import { concatBytes } from '../src/byte-order.ts'
 import type { StrataError } from '../src/errors.ts'
 import type { File, FileSystem } from '../src/file-system.ts'
 
-/** Defines a test that gets an empty disk. */
+/** Defines a test that runs against an empty directory. */
 export type OnDisk = (name: string, body: (disk: TestDisk) => Promise<void>) => void
 
 export interface TestDisk {

@@ -3,17 +3,17 @@ import type { FileSystem } from '../src/file-system.ts'
 import { type OnDisk, pattern, readFile, rejectionOf, type TestDisk, withFile } from './file-system-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
-/** Number of power cut outcomes sampled per check. With only one, unsynced data would often survive by luck. */
+/** Number of simulated power failures per check. With a single one, unsynced data would often survive by chance. */
 const cutCount = 24
 
-/** Tests for what must survive a power cut. Data that may or may not survive is not tested. */
+/** Tests for what must survive a power failure. Data that may or may not survive is not tested. */
 export function filePowerCutTests({ expect }: TestApi, onDisk: OnDisk): void {
   /** Calls the test runner's slow matcher only if there is a difference to show. */
   function sameBytes(found: Uint8Array, expected: Uint8Array): void {
     if (compareBytes(found, expected) !== 0) expect(found).toEqual(expected)
   }
 
-  onDisk('keeps a synced write across a power cut', async (disk) => {
+  onDisk('keeps a synced write across a power failure', async (disk) => {
     const { fs, root, at } = disk
     for (const sync of ['data', 'all'] as const) {
       await withFile(fs, at(sync), async (file) => {
@@ -55,7 +55,7 @@ export function filePowerCutTests({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('keeps synced data across a power cut, and a truncation after sync `all`', async (disk) => {
+  onDisk('keeps synced data across a power failure, and a truncation after sync `all`', async (disk) => {
     const { fs, root, at } = disk
     await withFile(fs, at('a'), async (file) => {
       await fs.syncDirectory(root)
@@ -91,6 +91,7 @@ export function filePowerCutTests({ expect }: TestApi, onDisk: OnDisk): void {
 }
 
 async function everyCut({ powerCut }: TestDisk, check: (after: FileSystem) => Promise<void>): Promise<void> {
-  if (powerCut === undefined) throw new Error('powerCuts is set, but create() returned no powerCut')
+  if (powerCut === undefined)
+    throw new Error('supportsPowerFailure is set, but the fixture has no simulatePowerFailure')
   for (let cut = 0; cut < cutCount; cut++) await check(await powerCut())
 }

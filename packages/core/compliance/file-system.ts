@@ -9,12 +9,15 @@ import type { TestApi } from './test-api.ts'
 /** The file system under test. */
 export interface FileSystemUnderTest {
   readonly fs: FileSystem
-  /** Path of an empty directory that only this test uses, without a `/` at the end. If there is a `powerCut`, the directory's name is durable. */
+  /**
+   * Path of an empty directory that only this test uses, without a trailing `/`. If `simulatePowerFailure` is provided,
+   * the directory entry must already be durable.
+   */
   readonly root: string
   dispose(): Promise<void>
   /**
-   * Returns a copy of the disk as it might be after a power cut right now. Each call may produce a different outcome,
-   * and `fs` is unaffected. If omitted, durability is not tested.
+   * Returns a copy of the disk as it might be after a power failure right now. Each call may produce a different
+   * outcome, and `fs` is unaffected. If omitted, durability is not tested.
    */
   powerCut?(): Promise<FileSystem>
 }
@@ -27,13 +30,13 @@ export interface FileSystemComplianceOptions {
    * Default: false.
    */
   readonly ownDisk?: boolean
-  /** True if `create` returns a `powerCut`. Default: false. */
+  /** True if the fixture provides `simulatePowerFailure`. Default: false. */
   readonly powerCuts?: boolean
 }
 
 /**
  * Compliance suite for {@link FileSystem} implementations and wrappers: I/O, directory operations, sizes, locks and
- * errors. If the fixture can simulate a power cut, it also tests durability.
+ * errors. If the fixture can simulate a power failure, it also tests durability.
  */
 export function fileSystemCompliance(t: TestApi, options: FileSystemComplianceOptions): void {
   t.describe('file system compliance', () => {

@@ -10,7 +10,7 @@ export interface EngineLoad {
   idle(): void | Promise<void>
 }
 
-/** The {@link FlowSignals} under test and their engine, which starts without a backlog. */
+/** The {@link FlowSignals} under test and their engine, which starts without a compaction backlog. */
 export interface FlowSignalsFixture {
   readonly signals: FlowSignals
   /** Calls `deleteRange` of the engine. */
@@ -46,7 +46,10 @@ export function flowSignalsCompliance(t: TestApi, options: FlowSignalsCompliance
       }
     })
 
-  /** Reads the backlogs and checks their invariants. `first` is the result of an earlier call. */
+  /**
+   * Reads the backlogs and checks their invariants. If `first`, an earlier result, is given, the LSM trees must be
+   * listed in the same order.
+   */
   const readBacklogs = (signals: FlowSignals, first?: readonly CompactionBacklog[]): readonly CompactionBacklog[] => {
     const backlogs = signals.backlogs()
     const trees = backlogs.map((backlog) => backlog.columnFamilies)

@@ -62,7 +62,7 @@ export class TestDataGenerator {
   /** `seed` is an integer in [1, 2^32). */
   constructor(seed: number) {
     this.#state = seed >>> 0
-    // Small seeds give similar numbers at first, so those are skipped.
+    // Small seeds produce similar initial outputs, so discard the first few.
     for (let round = 0; round < 16; round++) this.#next()
   }
 

@@ -21,7 +21,7 @@ export type { KvEngineComplianceOptions, KvEngineFixture } from './kv-engine-fix
 const historySeeds = [1, 2, 3, 5, 8, 13, 21, 34]
 const historyOperationCount = 250
 
-/** Compliance suite for `KvEngine`. Tests every guarantee in its documentation. */
+/** Compliance suite for `KvEngine`. Tests every guarantee that the interface documents. */
 export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOptions): void {
   const { describe, expect } = t
   const { test, get, keysIn, expectClosedError } = engineTests(t, options)

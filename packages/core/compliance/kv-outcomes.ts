@@ -17,7 +17,10 @@ async function write(kv: Kv, context: KvContext, key: Uint8Array): Promise<Repor
   }
 }
 
-/** Compares the outcomes reported to writers while `step` fails with the data found after reopening the Kv. */
+/**
+ * Makes `step` of the write path fail, and checks that the outcome reported for each write matches the data found after
+ * reopening the Kv.
+ */
 export function kvOutcomes({ it, expect }: TestApi, step: string, options: KvComplianceOptions): void {
   it(`reports the true outcome of each write when this step fails: ${step}`, async () => {
     const { kv, region, faults, dispose } = await options.create()

@@ -2,7 +2,7 @@ import type { Instant } from '../src/clock.ts'
 import type { LockWait, LockWaitResult, LockWaits } from '../src/lock-waits.ts'
 import type { TestApi } from './test-api.ts'
 
-/** An implementation without waiters, and its clock. Its own wait timeout must be at least 1,000 ms. */
+/** An implementation without waiters, and its clock. Its configured wait timeout must be at least 1,000 ms. */
 export interface LockWaitsFixture {
   readonly waits: LockWaits
   now(): Instant

@@ -5,7 +5,7 @@ import type { TestApi } from './test-api.ts'
 /** The in-memory locks of a region, initially empty. */
 export interface MemoryLocksFixture {
   readonly locks: MemoryLocks
-  /** A number of small locks that is sure to exceed the limit. If omitted, the limit is not tested. */
+  /** A number of small locks that is guaranteed to exceed the memory limit. If omitted, the limit is not tested. */
   readonly tooManyCount?: number
 }
 

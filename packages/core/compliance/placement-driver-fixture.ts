@@ -5,8 +5,8 @@ import type { Peer, Region } from '../src/region.ts'
 export interface PlacementDriverFixture {
   readonly pd: PlacementDriver
   /**
-   * Resolves once all region heartbeats sent so far have arrived. If omitted, each must have arrived when its call
-   * resolves.
+   * Resolves once PD has received all region heartbeats sent so far. If omitted, PD must have received each heartbeat
+   * by the time its call resolves.
    */
   reportsArrived?(): Promise<void>
   /** Restarts PD from its durable data. The old object is no longer used. If omitted, restarts are not tested. */

@@ -14,7 +14,10 @@ import {
 import { placementDriverOperators } from './placement-driver-operators.ts'
 import type { TestApi } from './test-api.ts'
 
-/** In 1987: PD rejects safe points in the future. It is above 2^53, so rounding to a `number` would be detected. */
+/**
+ * A timestamp in 1987, because PD rejects safe points in the future. It exceeds 2^53, so the tests detect any rounding
+ * to a `number`.
+ */
 const pastTimestamp = 2n ** 57n
 
 export type { PlacementDriverFixture } from './placement-driver-fixture.ts'

@@ -56,7 +56,7 @@ class ReusedBuffer extends Uint8Array {
   }
 }
 
-/** Compliance suite for `RaftLogEngine`. Tests every guarantee in its documentation. */
+/** Compliance suite for `RaftLogEngine`. Tests every guarantee that the interface documents. */
 export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineComplianceOptions): void {
   const { describe, it, expect } = t
 

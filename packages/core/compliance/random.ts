@@ -4,13 +4,15 @@ import type { TestApi } from './test-api.ts'
 export interface RandomComplianceOptions {
   /** Called once for each test. */
   create(): Random | Promise<Random>
-  /** True if all instances from `create` produce the same sequence. Default: false, and their sequences must differ. */
+  /**
+   * True if all instances from `create` produce the same sequence. If false (the default), their sequences must differ.
+   */
   readonly repeatable?: boolean
 }
 
 /**
- * Compliance suite for {@link Random}. Counts may be off by seven standard deviations, so a uniform source fails only
- * one run in 10^11, while a biased one still fails immediately.
+ * Compliance suite for {@link Random}. The statistical checks allow seven standard deviations, so a uniform source
+ * fails about one run in 10^11, while a biased source fails reliably.
  */
 export function randomCompliance(t: TestApi, options: RandomComplianceOptions): void {
   const { describe, it, expect } = t

@@ -5,8 +5,8 @@ import type { Region, RegionId, Term } from '../src/region.ts'
 import type { AppliedWrite, RegionChange, RegionObserver } from '../src/region-observer.ts'
 
 /**
- * An observed store, and at least one other store that can lead its regions. Async functions may need time to advance,
- * so the suite awaits them through `settle`.
+ * The observed store, and at least one other store that can lead its regions. The async methods may only complete when
+ * time advances, so the suite awaits them through `settle`.
  */
 export interface RegionObserverFixture {
   /**
@@ -28,9 +28,9 @@ export interface RegionObserverFixture {
    * observer prevents the transfer.
    */
   transferAway(regionId: RegionId): Promise<void>
-  /** Starts a leader transfer to a store that never takes over. Resolves once the transfer has been aborted. */
+  /** Starts a leader transfer to a store that never becomes the leader. Resolves once the transfer has been aborted. */
   failTransfer(regionId: RegionId): Promise<void>
-  /** Makes the observed store lead a region that another store leads. */
+  /** Moves the region's leadership from another store to the observed store. */
   winLeadership(regionId: RegionId): Promise<void>
   /** Splits a region in two. The observed store eventually leads both. */
   split(regionId: RegionId, splitKey: Uint8Array): Promise<void>
@@ -99,7 +99,7 @@ export class RegionListener implements RegionObserver {
   }
 }
 
-/** The buffers of a write are valid during the call only. */
+/** Deep-copies a change, because its buffers are only valid during `onWrite`. */
 function copyOf(change: Modify): Modify {
   if (change.type === 'delete-range') return { ...change, start: change.start.slice(), end: change.end.slice() }
   if (change.type === 'delete') return { ...change, key: change.key.slice() }

@@ -29,7 +29,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
   interface TestContext extends RegionObserverFixture {
     readonly listener: RegionListener
     until(condition: () => boolean): Promise<void>
-    /** The first snapshot that `kv` serves. */
+    /** Retries until `kv` serves the region, and returns the first snapshot. */
     firstSnapshot(kv: Kv, regionId: RegionId): Promise<KvSnapshot>
     read(kv: Kv, regionId: RegionId, key: string): Promise<string | undefined>
   }

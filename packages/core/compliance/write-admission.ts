@@ -4,14 +4,14 @@ import type { TestApi } from './test-api.ts'
 
 type ChargeResult = Awaited<ReturnType<WriteAdmission['charge']>>
 
-/** Maximum time that a charge may hold its command's latches. */
+/** Maximum time that `charge` may block. The command holds its latches meanwhile. */
 const maxChargeWaitMs = 10_000
 
 /** Simulates a compaction backlog, for an implementation that throttles writes. */
 export interface AdmissionPressure {
-  /** Raises the backlog until a charge has to wait. */
+  /** Raises the backlog until `charge` blocks. */
   raise(): void | Promise<void>
-  /** Clears the backlog, so that waiting charges proceed. */
+  /** Clears the backlog, so that blocked `charge` calls proceed. */
   relieve(): void | Promise<void>
   /** Raises the backlog until `admit` rejects commands. Omit if it never does. */
   overload?(): void | Promise<void>
@@ -42,7 +42,7 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
     expect(Number.isFinite(retryAfterMs) && retryAfterMs >= 0).toBe(true)
   }
 
-  /** Starts a charge. `result` is set once it completes. */
+  /** Tracks a `charge` call without awaiting it. `result` is set once the call completes. */
   function begin(charge: ReturnType<WriteAdmission['charge']>): { result: ChargeResult | undefined } {
     const begun: { result: ChargeResult | undefined } = { result: undefined }
     Promise.resolve(charge).then((result) => {

@@ -37,8 +37,8 @@ export function checkArgument(name: string, value: unknown, check: Check): void 
 }
 
 /**
- * Rejects arguments beyond the `count` that a function accepts. Collect them with the rest parameter `...surplus: []`,
- * which leaves the function's type unchanged.
+ * Rejects arguments beyond the `count` that a function accepts. Collect them with the rest parameter
+ * `...extraArgs: []`, which leaves the function's type unchanged.
  * @throws InvalidArgumentError
  */
 export function checkNoSurplus(count: number, surplus: readonly unknown[]): void {
@@ -59,10 +59,16 @@ export function checkBytes(name: string, value: unknown): void {
   if (!(value instanceof Uint8Array)) checkArgument(name, value, bytes)
 }
 
-/** Unlike `instanceof`, this works for objects from another realm, such as a Jest sandbox. */
+/**
+ * Returns the built-in type tag, such as `Object` or `Uint8Array`. Unlike `instanceof`, this works for objects from
+ * another realm, such as a Jest sandbox.
+ */
 const tagOf = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1)
 
-/** Omits long strings and the contents of objects, because they may be user data or secrets. */
+/**
+ * Formats a value for an error message. Omits long strings and the contents of objects, because they may be user data
+ * or secrets.
+ */
 function describe(value: unknown): string {
   if (typeof value === 'string') return value.length <= 24 ? JSON.stringify(value) : 'a string'
   if (typeof value === 'bigint') return `${value}n`
@@ -191,7 +197,10 @@ export const is = {
   optional,
   /** An array whose elements all pass `check`. */
   arrayOf,
-  /** An object with the properties of the shape and possibly others, such as a set of dependencies that components share. */
+  /**
+   * An object with the properties of the shape. Extra properties are allowed, as in a dependencies object that several
+   * components share.
+   */
   having,
   /** An object with the properties of the shape and no others. */
   object,
@@ -201,7 +210,7 @@ export const is = {
   variant,
   /** Like `oneOf`, for a union of strings. The compiler reports a member that is not listed. */
   keyOf,
-  /** A value that passes at least one check. Reports the violation of the first. */
+  /** A value that passes at least one check. If all fail, reports the first check's violation. */
   anyOf,
   /** An object with the given methods of the interface `name`. */
   implementing,

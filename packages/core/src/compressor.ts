@@ -35,7 +35,7 @@ export interface Compressor {
  * - `truncated`: it ends inside a sequence or directly after a match.
  * - `distance`: a match distance is 0 or points before the first byte.
  * - `overlong`: it decompresses to more than `rawLength` bytes.
- * - `short`: it decompresses to fewer.
+ * - `short`: it decompresses to fewer than `rawLength` bytes.
  * - `unknown`: the implementation does not report the reason.
  */
 export type CompressedBlockFault = 'truncated' | 'distance' | 'overlong' | 'short' | 'unknown'
@@ -45,8 +45,8 @@ export class CompressedBlockError extends StrataError {
   readonly code = 'CORE_COMPRESSED_BLOCK_MALFORMED'
   readonly reason: CompressedBlockFault
   /**
-   * Offset of the fault in the block: the overlong sequence, the two distance bytes, or the block's length if it is
-   * truncated. Undefined if the implementation does not report it.
+   * Offset of the error in the block: that of the overlong sequence or of the two distance bytes, or the block's length
+   * if it is truncated. Undefined if the implementation does not report it.
    */
   readonly offset: number | undefined
   readonly blockLength: number

@@ -2,8 +2,9 @@ import { checkArgument, is } from './arguments.ts'
 import { StrataError } from './errors.ts'
 
 /**
- * Maximum number of fields in one network message, including nested fields and list elements. It allows 600,000 pairs
- * with a TTL each, or 500,000 Raft entries. Clients split batches at 16 KiB, and Raft at 1 MiB.
+ * Maximum number of fields in one network message, including nested fields and list elements. This is enough for
+ * 600,000 key-value pairs with a TTL each, or 500,000 Raft entries. For comparison, clients split batches at 16 KiB and
+ * Raft splits messages at 1 MiB.
  */
 export const maxMessageFields = 2_500_000
 
@@ -33,7 +34,10 @@ export class FieldBudget {
     return this.#usedCount
   }
 
-  /** Call this before allocating `count` fields or list elements. @throws TooManyFieldsError */
+  /**
+   * Counts `count` fields or list elements against the limit. Call it before allocating them. @throws
+   * TooManyFieldsError
+   */
   take(count: number): void {
     this.#usedCount += count
     if (this.#usedCount > this.#maxCount) throw new TooManyFieldsError(this.#maxCount)

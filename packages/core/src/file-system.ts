@@ -1,7 +1,9 @@
 import { checkArgument, is } from './arguments.ts'
 import { StrataError } from './errors.ts'
 
-/** Optional capabilities of an implementation. The compliance suite covers both cases for each. */
+/**
+ * Optional capabilities of an implementation. The compliance suite tests the behavior with and without each capability.
+ */
 export interface FileSystemSupports {
   /** True when `link` works. Otherwise `link` throws {@link FileIoError} with errno `ENOTSUP`. */
   readonly link: boolean
@@ -48,9 +50,9 @@ export interface FileLock {
  *
  * **Durability.** Written bytes are durable after a `File.sync` that starts once the write has resolved, or after a
  * `File.writeAt` with `sync`. Creating, renaming, linking or removing a file or directory is durable after
- * `syncDirectory` on the parent directory. Until then, a power cut may keep or lose each change, in any order, and may
- * tear a write. After a failed sync nothing is guaranteed, even if a later sync succeeds, because the kernel may have
- * dropped the dirty pages.
+ * `syncDirectory` on the parent directory. Until then, a power failure may keep or lose each change, in any order, and
+ * may tear a write. After a failed sync nothing is guaranteed, even if a later sync succeeds, because the kernel may
+ * have dropped the dirty pages.
  */
 export interface FileSystem {
   readonly supports: FileSystemSupports
@@ -70,8 +72,8 @@ export interface FileSystem {
   /** Returns `undefined` when there is no file or directory of that name. */
   stat(path: string): Promise<FileStatus | undefined>
   /**
-   * Renames a file or a directory, atomically even if the power is cut. A file replaces an existing file at `to`. A directory keeps its
-   * contents, and nothing may exist at `to`. @throws FileNotFoundError
+   * Renames a file or a directory, atomically even across a power failure. A file replaces an existing file at `to`. A
+   * directory keeps its contents, and nothing may exist at `to`. @throws FileNotFoundError
    */
   rename(from: string, to: string): Promise<void>
   /** Creates a hard link. @throws FileNotFoundError, FileExistsError */

@@ -9,7 +9,7 @@ export interface HttpRequest {
   readonly query: URLSearchParams
   /**
    * The raw, percent-encoded query string. Unlike `query`, it preserves bytes that are not valid UTF-8. May be omitted
-   * if there are none.
+   * if the query is valid UTF-8.
    */
   readonly search?: string
   /** Header names are lowercase. */

@@ -75,7 +75,7 @@ class Server implements InProcessServer {
 
 const methodsCheck = is.arrayOf(is.anyObject)
 const inProcessRpcDepsCheck = is.object<InProcessRpcDeps>({ clock: is.clock })
-const inProcessServersCheck = is.implementing('InProcessServers', 'serve', 'at')
+const inProcessServersCheck = is.implementing('InProcessServers', 'serve', 'find')
 
 /**
  * A registry of in-process servers by address. An address has the form `host:port` but is only a name: no socket is

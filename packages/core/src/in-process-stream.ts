@@ -17,7 +17,10 @@ const maxQueuedMessages = 65_536
  * respond to each other synchronously would otherwise starve all timers and sockets.
  */
 const messagesPerYield = 1024
-/** Duration of each yield. Not 0, because two such sides would then keep simulated time from advancing. */
+/**
+ * Duration of each yield. With 0, a caller and a handler that keep responding to each other would prevent simulated
+ * time from advancing.
+ */
 const yieldMs = 1
 
 /**
@@ -70,7 +73,7 @@ interface MessageCounter {
 class Pipe<T> {
   readonly #clock: Clock
   readonly #overflow: () => void
-  /** Called with the error that a callback of the reader threw. */
+  /** Called when one of the reader's callbacks throws. */
   readonly #readerFailed: (error: unknown) => void
   #queue: T[] = []
   #receive: ((message: T) => void) | undefined
@@ -203,11 +206,11 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
   #notifyEnd: ((error: RpcStatusError | undefined) => void) | undefined
   #status: RpcStatusError | undefined
   /**
-   * The handler has ended the call or been notified of its end. Only messages that it wrote earlier may still reach the
-   * caller.
+   * True once the handler has ended the call or been notified that it ended. Only messages that the handler wrote
+   * earlier may still reach the caller.
    */
   #isHandlerDone = false
-  /** The outcome is final: the caller has been notified, or is about to be. */
+  /** True once the call's status is final. The caller has been notified, or is about to be. */
   #isFinished = false
   #isEndNotified = false
 
@@ -241,7 +244,7 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
     return this.#isFinished
   }
 
-  /** Calls the handler with its end of the stream. */
+  /** Runs the handler, passing it the server side of the stream. */
   run(binding: MethodBinding & { style: 'stream' }, options: RpcCallOptions | undefined): void {
     if (this.#isFinished) return
     const end = new ServerStream(this, this.#requests, this.#responses, this.#handlerSignal, options)

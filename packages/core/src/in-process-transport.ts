@@ -21,13 +21,13 @@ export interface InProcessTransportDeps {
 
 export interface InProcessTransportOptions {
   /**
-   * Maximum number of queued messages per destination store; further ones are dropped. Default: 8192, like TiKV's
+   * Maximum number of queued messages per destination store; further messages are dropped. Default: 8192, like TiKV's
    * `raft-client-queue-size`.
    */
   readonly maxQueueCount?: number
   /**
-   * Maximum number of concurrent snapshots that a store sends, and likewise receives. Default: 32, like TiKV's
-   * `concurrent-send-snap-limit`.
+   * Maximum number of snapshots that a store sends concurrently. The same limit applies to receiving. Default: 32, like
+   * TiKV's `concurrent-send-snap-limit`.
    */
   readonly maxSnapshotCount?: number
 }

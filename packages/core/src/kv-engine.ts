@@ -29,15 +29,15 @@ export interface IterateOptions {
   /** Number of entries that the caller expects to visit after a seek, 1 for a point lookup. A hint for read-ahead. */
   readonly expectedCount?: number
   /**
-   * Length of the timestamp suffix of each key. Set it if the caller reads only versions of the seek key, that is, keys
-   * that equal it except for the timestamp. If there are none, the iterator may land on a later key or become invalid.
-   * This is a hint that an engine may ignore.
+   * Length of the timestamp suffix of each key. Set it if the caller reads only MVCC versions of the seek key (keys
+   * that differ from it only in the timestamp), as in a RocksDB prefix seek. If no version exists, the iterator may
+   * land on a later key or become invalid. This is a hint that an engine may ignore.
    */
   readonly versionBytes?: number
   /**
-   * Length of the timestamp suffix of each key. Set it if the caller needs only the newest version of each key, that
-   * is, the first of the keys that are equal except for the timestamp. The bounds must then have no timestamps. An
-   * engine may skip the other versions, or ignore this hint.
+   * Length of the timestamp suffix of each key. Set it if the caller needs only the newest MVCC version of each key
+   * (the first of the keys that differ only in the timestamp). The bounds must then have no timestamp suffix. An engine
+   * may skip the older versions, or ignore this hint.
    */
   readonly newestVersionBytes?: number
 }

@@ -25,8 +25,8 @@ export interface KvContext {
   /**
    * The leader's term as known to the sender; not checked if 0 or omitted. A write that depends on a snapshot passes
    * the snapshot's term. The request is rejected if the region's term is two or more ahead, because another peer may
-   * have been leader in between. One term ahead is accepted: if the same peer leads two successive terms, there was no
-   * other leader.
+   * have been leader in between. A difference of one is accepted: this peer then led two consecutive terms, with no
+   * other leader in between.
    */
   readonly term?: Term
   /** If true, a follower may serve the read. Ignored for writes. */
@@ -38,8 +38,8 @@ export interface KvContext {
    */
   readonly staleReadTs?: Timestamp
   /**
-   * Marks a write that adds data although its changes look like a commit, that is, a one-phase commit of short values.
-   * A store that is low on disk space rejects it. Ignored for reads.
+   * Marks a one-phase commit of short values. Its changes look like those of an ordinary commit but add new data, so a
+   * store that is low on disk space rejects it. Ignored for reads.
    */
   readonly addsData?: boolean
 }
@@ -76,8 +76,9 @@ export interface Kv {
    * Takes a snapshot that contains every write acknowledged before this call (linearizable). Throws or rejects with a
    * RegionError.
    *
-   * A transaction whose `context` has `replicaRead` must describe its read in `read`. If that conflicts with a write on
-   * the leader, the call rejects with the error from the store's `ReplicaReadGuard`.
+   * A transactional follower read (`context.replicaRead`) must pass its timestamp and key ranges in `read`. If they
+   * conflict with an in-flight write on the leader, the call rejects with the error from the store's
+   * `ReplicaReadGuard`.
    */
   snapshot(context: KvContext, read?: ReplicaRead): MaybePromise<KvSnapshot>
   /**

@@ -27,7 +27,7 @@ export interface LockWait {
 export interface WaitForEdge {
   readonly startTs: Timestamp
   readonly waitsForTs: Timestamp
-  /** The raw key that it waits for. */
+  /** The raw key whose lock the transaction is waiting for. */
   readonly key: Uint8Array
   /** FarmHash Fingerprint64 of the key, by which clients recognize keys that they have locked. */
   readonly keyHash: bigint

@@ -10,8 +10,8 @@ export function isPromise<T>(value: MaybePromise<T>): value is Promise<T> {
 }
 
 /**
- * Calls `next` with the value, synchronously if possible and otherwise when the promise resolves. An error from `next`
- * is accordingly thrown or rejects the result.
+ * Calls `next` with the value: synchronously if it is not a promise, and otherwise when the promise resolves. An error
+ * from `next` is thrown in the first case and rejects the returned promise in the second.
  */
 export function chain<T, U>(value: MaybePromise<T>, next: (value: T) => MaybePromise<U>): MaybePromise<U> {
   return isPromise(value) ? value.then(next) : next(value)

@@ -4,7 +4,7 @@ import type { RegionObserver } from './region-observer.ts'
 
 /** The in-memory pessimistic locks of all regions that one store leads. */
 export interface MemoryLockTable {
-  /** Must be registered with the store. It persists a region's locks before a leader transfer or merge. */
+  /** Must be registered with the store, so that a region's locks are persisted before a leader transfer or merge. */
   readonly observer: RegionObserver
   /** Returns a region's locks, for a snapshot taken with this region metadata and term. */
   forRegion(region: Region, term: Term): MemoryLocks

@@ -24,11 +24,11 @@ export interface MemoryLockEntry {
 /** Completes a removal started by {@link MemoryLocks.beginRemoval}. Call exactly one of its methods, once. */
 export interface LockRemoval {
   /**
-   * Drops the locks. Call it if the removal was written or its outcome is unknown: dropping the locks is then safe,
-   * whereas keeping them is not.
+   * Drops the locks. Call it if the write succeeded or its outcome is unknown. In the unknown case, dropping the locks
+   * is safe but keeping them is not.
    */
   finish(): void
-  /** Keeps the locks. Call it only if the removal was definitely not written. */
+  /** Keeps the locks. Call it only if the write definitely did not take effect. */
   undo(): void
 }
 
@@ -37,11 +37,12 @@ export interface LockRemoval {
  * can acquire a lock between a check and the following `acquire`.
  *
  * An instance is bound to the term and epoch version of its snapshot. Once either has changed, `get` and `scan` throw a
- * StaleCommandError or an EpochNotMatchError. If they returned nothing instead, a prewrite would consider a lock lost
- * that has merely moved.
+ * StaleCommandError or an EpochNotMatchError. If they returned no lock instead, a prewrite would treat a lock as lost
+ * when it has only moved to another region or leader.
  *
- * An in-memory lock may be lost at any time, for example when the store stops. Its transaction then fails if another
- * one has written the key. Locks that readers depend on are therefore always written to the region, never kept here.
+ * An in-memory lock may be lost at any time, for example when the store stops. The lock's transaction then fails if
+ * another transaction has written the key. Locks that readers depend on are therefore always persisted through Raft,
+ * never kept here.
  */
 export interface MemoryLocks {
   readonly supports: MemoryLocksSupports
@@ -56,9 +57,9 @@ export interface MemoryLocks {
    */
   scan(start: Uint8Array, end: Uint8Array, limit: number): readonly MemoryLockEntry[]
   /**
-   * Acquires all locks or none. A lock replaces an earlier one on the same key. Returns `rejected` if the memory limit
-   * is reached, a leader transfer or merge is in progress, or the region has changed. The caller then writes its locks
-   * to the region, which also reports any region change.
+   * Acquires all locks or none. A new lock replaces an existing lock on the same key. Returns `rejected` if the memory
+   * limit is reached, a leader transfer or merge is in progress, or the region has changed. The caller then falls back
+   * to writing the locks through Raft, which fails with a region error if the region has changed.
    */
   acquire(locks: readonly MemoryLockEntry[]): 'acquired' | 'rejected'
   /**

@@ -30,7 +30,7 @@ export interface StoreMeta {
 /** Read statistics of one region on one store. */
 export interface RegionReads {
   readonly regionId: RegionId
-  /** Size of the keys that were found, and of their values. */
+  /** Total size of the keys and values that were found. */
   readonly bytesRead: number
   readonly keysRead: number
 }
@@ -46,7 +46,7 @@ export interface StoreStats {
   readonly keysWritten: number
   readonly bytesRead: number
   readonly keysRead: number
-  /** The four counters above cover the time from here to `intervalEnd`. Unix seconds. */
+  /** Start of the interval that the four counters above cover, in Unix seconds. */
   readonly intervalStart: number
   readonly intervalEnd: number
   /**
@@ -81,7 +81,7 @@ export interface RegionHeartbeat {
   readonly region: Region
   readonly leader: Peer
   readonly term: Term
-  /** The four counters cover the time from `intervalStart` to `intervalEnd`. */
+  /** The four read and write counters cover the interval from `intervalStart` to `intervalEnd`. */
   readonly bytesWritten: number
   readonly keysWritten: number
   readonly bytesRead: number
@@ -89,7 +89,7 @@ export interface RegionHeartbeat {
   /** Unix seconds. If omitted, the interval is unknown and no rates can be derived from the counters. */
   readonly intervalStart?: number
   readonly intervalEnd?: number
-  /** 0 until the region has been measured. */
+  /** 0 until the region's size has been estimated. */
   readonly approximateSizeBytes: number
   readonly approximateKeyCount: number
   /** Default: none. */
@@ -123,7 +123,7 @@ export interface RegionWithLeader {
   readonly leader: Peer | undefined
 }
 
-/** How the stores' own GC coordinator identifies itself to PD, in `RequestHeader.caller_component`. */
+/** The `RequestHeader.caller_component` value with which the built-in GC coordinator identifies itself to PD. */
 export const builtInGcCaller = 'stratakv-gc'
 /** Name of the cluster record that exists while an application manages the GC safe point. */
 export const externalGcRecord = '/stratakv/gc/external'
@@ -184,7 +184,7 @@ export interface PlacementDriver {
    * are queued; PD resends it while it is still needed. If a store opens two streams, only the newer one receives
    * operators. A broken stream reconnects automatically.
    *
-   * @param onReconnect called after a broken connection, as soon as PD has a leader again. A new PD leader does not
+   * @param onReconnect called after a connection failure, as soon as PD has a leader again. A new PD leader does not
    * know the region leaders, so the store should report all its regions, a few at a time. If omitted, PD learns them
    * from the periodic heartbeats.
    */
@@ -215,8 +215,8 @@ export interface PlacementDriver {
    * safe point.
    *
    * GC has three steps. First, `updateServiceSafePoint` for the service `gc_worker` returns how far GC may advance.
-   * This call then blocks reads below that timestamp. Once all clients have had time to notice, `updateGcSafePoint`
-   * allows the stores to delete versions.
+   * Next, this call makes clients reject reads below that timestamp. Once all clients have had time to load the new
+   * safe point, `updateGcSafePoint` allows the stores to delete versions.
    */
   advanceTxnSafePoint(target: Timestamp): Promise<Timestamp>
   /** The GC safe point: stores may drop the versions that no read at or after this timestamp needs. */
@@ -225,8 +225,8 @@ export interface PlacementDriver {
    * Advances the GC safe point. It never decreases. Resolves to the current safe point, which may be greater than
    * `safePoint`.
    *
-   * Any `caller` other than {@link builtInGcCaller} counts as an application. Unless `safePoint` is 0, StrataKV's PD
-   * records that in {@link externalGcRecord} and ignores built-in GC from then on.
+   * Any `caller` other than {@link builtInGcCaller} counts as an application that manages GC itself. Unless `safePoint`
+   * is 0, StrataKV's PD then creates {@link externalGcRecord} and ignores further updates from the built-in GC.
    */
   updateGcSafePoint(safePoint: Timestamp, caller?: string): Promise<Timestamp>
   /**

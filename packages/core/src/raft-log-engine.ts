@@ -41,7 +41,7 @@ export interface RaftLogReadOptions {
   readonly maxBytes?: number
 }
 
-/** Selects values of a region by their keys. */
+/** A key range for scanning a region's key-value pairs. */
 export interface RaftLogValueRange {
   /** Inclusive. Unbounded if omitted. */
   readonly start?: Uint8Array
@@ -50,7 +50,7 @@ export interface RaftLogValueRange {
   readonly reverse?: boolean
 }
 
-/** A key of a region and its value. */
+/** A key-value pair stored with a region's log. */
 export type RaftLogValue = readonly [key: Uint8Array, value: Uint8Array]
 
 /**
@@ -79,7 +79,7 @@ export interface RaftLogEngine {
   /** Resolves when every write that resolved before this call is durable. */
   sync(): Promise<void>
   get(regionId: RegionId, key: Uint8Array): MaybePromise<Uint8Array | undefined>
-  /** A region's values with their keys, in byte order of the keys. */
+  /** Returns a region's key-value pairs in bytewise key order. */
   values(regionId: RegionId, range?: RaftLogValueRange): MaybePromise<readonly RaftLogValue[]>
   /** The entry at `index`, or `undefined` when the log has none there. @throws RaftLogCorruptionError */
   entry(regionId: RegionId, index: LogIndex): MaybePromise<Uint8Array | undefined>

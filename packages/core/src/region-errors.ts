@@ -99,7 +99,7 @@ export class RegionNotFoundError extends RegionError {
   }
 }
 
-/** The key, an encoded or raw key, is outside the region's range. */
+/** The (encoded or raw) key is outside the region's range. */
 export class KeyNotInRegionError extends RegionError {
   readonly code = 'REGION_KEY_NOT_IN_REGION'
   readonly key: Uint8Array

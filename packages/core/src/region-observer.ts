@@ -28,15 +28,15 @@ export type RegionChange =
   | { readonly type: 'split'; readonly region: Region; readonly created: readonly Region[] }
   | { readonly type: 'merge'; readonly region: Region; readonly source: Region }
 
-/** Writes to a region just before a handover. Resolves and rejects like `Kv.write`. */
+/** Writes to a region just before a handover (a leader transfer or merge). Resolves and rejects like `Kv.write`. */
 export type WriteBeforeHandover = (changes: readonly Modify[]) => Promise<void>
 
 /**
  * Receives events for the regions of one store, like a raftstore coprocessor observer in TiKV. In a node, the
  * `RaftStore` emits the events.
  *
- * All callbacks are optional, and omitted ones cost nothing. On registration, `onBecomeLeader` is called immediately
- * for each region that the store leads. No events are emitted after the store has closed or failed.
+ * All callbacks are optional, and an omitted callback has no overhead. On registration, `onBecomeLeader` is called
+ * immediately for each region that the store leads. No events are emitted after the store has closed or failed.
  *
  * Callbacks run synchronously and one at a time, while the store processes a poll round or applies entries. They must
  * return quickly, because they block all regions, and must not throw, because an exception stops the store. Only
@@ -48,8 +48,8 @@ export interface RegionObserver {
    * the term. Other stores may have served reads and writes since this store was last the leader, and their last writes
    * may not be applied here yet.
    *
-   * `isFirst` is true if the region is new and no other replica can have been its leader. After a split, an observer's
-   * state for the parent region's keys is then still valid.
+   * `isFirstLeader` is true if the region is new and no other replica can have been its leader. After a split, an
+   * observer's state for the parent region's keys is then still valid.
    */
   onBecomeLeader?(region: Region, term: Term, isFirst: boolean): void
   /**

@@ -20,8 +20,8 @@ export type RegionOperatorStep =
   /** Changes one member, without a joint configuration. */
   | { readonly type: 'change-peer'; readonly change: PeerChange }
   /**
-   * Changes several members. With two or more changes, the region enters a joint configuration, and a step without
-   * changes makes it leave. A single change needs no joint configuration. `add-learner` for a voter demotes it.
+   * Changes several members (ConfChangeV2). Two or more changes enter a joint configuration, an empty list leaves it,
+   * and a single change is applied directly. `add-learner` for a voter demotes it.
    */
   | { readonly type: 'change-peers'; readonly changes: readonly PeerChange[] }
   /**

@@ -60,5 +60,8 @@ export function formatEpoch(epoch: RegionEpoch): string {
   return `conf_ver ${epoch.confVer} version ${epoch.version}`
 }
 
-/** A key range with the field names of a region, so that a {@link Region} is one. An empty `endKey` is unbounded. */
+/**
+ * A key range that uses a region's field names, so that any {@link Region} can be passed as a range. An empty `endKey`
+ * is unbounded.
+ */
 export type RegionRange = Pick<Region, 'startKey' | 'endKey'>

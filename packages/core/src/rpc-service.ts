@@ -8,10 +8,10 @@ export interface MessageCodec<T> {
   /** Returns new bytes that the caller may keep. */
   encode(message: T): Uint8Array
   /**
-   * The message may contain views into `bytes`, so the caller must not change them afterwards.
+   * The message may contain views into `bytes`, so the caller must not modify `bytes` afterwards.
    *
-   * @param budget set for untrusted input. A codec whose messages can hold any number of objects must count them
-   * against it.
+   * @param budget limits the number of decoded fields, and is set for untrusted input. A codec whose messages can
+   * contain any number of objects must count them against the budget.
    * @throws if the bytes are malformed; TooManyFieldsError
    */
   decode(bytes: Uint8Array, budget?: FieldBudget): T
@@ -116,7 +116,7 @@ export function streaming<Req, Res>(
   }
 }
 
-/** Status codes of the gRPC protocol. StrataKV's servers use only some of them, other servers may use all. */
+/** gRPC status codes. StrataKV's servers return only some of them, but other servers may return any. */
 export const rpcStatus = {
   cancelled: 1,
   unknown: 2,

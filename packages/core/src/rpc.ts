@@ -9,15 +9,16 @@ export interface RpcCallOptions {
   /** Request headers, with lowercase names. */
   readonly metadata?: Readonly<Record<string, string>>
   /**
-   * Attempts to connect even during the reconnect backoff after a failure. For callers that do their own backoff. By
-   * default, such calls fail immediately.
+   * Attempts to connect even during the reconnect backoff that follows a failure; use it if the caller does its own
+   * backoff. By default, a call made during that backoff fails immediately.
    */
   readonly skipBackoff?: boolean
 }
 
 /**
- * A streaming call, seen from the caller. There is one callback of each kind, and the caller must set them in the same
- * event loop iteration in which it started the call. Callbacks never run synchronously from a call of this interface.
+ * A streaming call, seen from the caller. Each `on...` method sets a single callback, and must be called in the event
+ * loop iteration in which the call was started. Callbacks are never invoked synchronously from a method of this
+ * interface.
  */
 export interface RpcCallStream<Req, Res> {
   /**

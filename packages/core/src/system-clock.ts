@@ -1,6 +1,6 @@
 import type { Clock, Instant, Timer } from './clock.ts'
 
-/** Maximum delay that `setTimeout` supports. With a longer one, it fires immediately. */
+/** Maximum delay that `setTimeout` supports. With a longer delay, the timer fires immediately. */
 const maxTimeoutMs = 2 ** 31 - 1
 
 /**

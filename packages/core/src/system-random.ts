@@ -1,6 +1,6 @@
 import type { Random } from './random.ts'
 
-/** How many numbers are drawn at a time from the platform's cryptographic source, because each call to it is expensive. */
+/** Number of values fetched at once from the platform's cryptographic RNG, because each call to it is expensive. */
 const blockCount = 256
 
 /**

@@ -6,9 +6,9 @@ export const maxVarintBytes = 10
 
 /** Returned by {@link VarintCursor.next} if the input ends inside a varint. */
 export const varintTruncated = -1
-/** The number has more than 64 bits. */
+/** Returned by {@link VarintCursor.next} if the value has more than 64 bits. */
 export const varintOverflow = -2
-/** The number is above 2^53 - 1. The cursor has moved past it. */
+/** Returned by {@link VarintCursor.next} if the value is above 2^53 - 1. The cursor still advances past it. */
 export const varintUnsafe = -3
 
 /** Size in bytes of a non-negative safe integer as a varint. @throws InvalidArgumentError */
@@ -52,7 +52,7 @@ export class VarintCursor {
   /** End of the readable bytes. */
   end = 0
 
-  /** Reads `bytes` in `[at, end)` from now on, without copying them. @throws InvalidArgumentError */
+  /** Points the cursor at the range `[at, end)` of `bytes`, without copying. @throws InvalidArgumentError */
   reset(bytes: Uint8Array, at: number, end: number): this {
     if (!(bytes instanceof Uint8Array)) checkArgument('bytes', bytes, is.bytes)
     if (!Number.isSafeInteger(at) || at < 0) checkArgument('at', at, is.unsigned)
@@ -64,7 +64,8 @@ export class VarintCursor {
   }
 
   /**
-   * The next number, or one of the negative constants above. Accepts encodings that are longer than necessary, as the Rust engine does.
+   * Reads the next varint. On failure, returns {@link varintTruncated}, {@link varintOverflow} or {@link varintUnsafe}.
+   * Accepts non-minimal encodings, as the Rust engine does.
    */
   next(): number {
     const { bytes, end } = this
@@ -88,7 +89,7 @@ export class VarintCursor {
     return this.#long(at, low)
   }
 
-  /** Reads the rest of a long number. `low` has its first 28 bits; up to 36 more follow. */
+  /** Reads the rest of a varint of five or more bytes. `low` holds its first 28 bits; up to 36 more follow. */
   #long(from: number, low: number): number {
     const { bytes, end } = this
     let high = 0

@@ -9,9 +9,9 @@ export interface AdmissionRejection {
 }
 
 /**
- * The purpose of a write. A `release` write commits, rolls back, checks or extends existing locks, so others may be
- * waiting for it. It is charged but never delayed, because the write that acquired the locks already was. All other
- * writes are `normal`.
+ * The purpose of a write. A `release` write commits, rolls back, checks or extends existing locks, so other
+ * transactions may be waiting for it. It counts against the rate limit but is never delayed, because the write that
+ * acquired the locks was already throttled. All other writes are `normal`.
  */
 export type WritePurpose = 'normal' | 'release'
 
@@ -23,9 +23,10 @@ export interface WriteAdmission {
   /** Called before a command acquires its latches. A rejected command fails with a ServerIsBusyError. */
   admit(): 'go' | AdmissionRejection
   /**
-   * Called once the size of the write is known and the command holds its latches. Waits while writes are throttled, and
-   * rejects the write if that would hold the latches for too long (at most 10 seconds). Returns `deadline` when the
-   * wait reaches `deadline`, or earlier if it is certain to. Only a `charged` write may be refunded.
+   * Counts `writeBytes` against the write rate limit. Called once the size of the write is known and the command holds
+   * its latches. Waits while writes are throttled, and rejects the write if waiting would hold the latches for too long
+   * (the limit is at most 10 seconds). Returns `deadline` when the deadline passes, or earlier if the wait is certain
+   * to exceed it. Only a `charged` write may be refunded.
    */
   charge(
     writeBytes: number,

@@ -18,8 +18,8 @@ const explanations: Record<UnknownOutcomeReason, string> = {
 }
 
 /**
- * The write may have taken effect, may do so later, or may never. It must not be reported as "not written". Retrying is
- * safe only if the write is idempotent.
+ * The write may or may not have taken effect, and may still do so later. It must not be reported as "not written".
+ * Retrying is safe only if the write is idempotent.
  */
 export class WriteOutcomeUnknownError extends StrataError {
   readonly code = 'KV_WRITE_OUTCOME_UNKNOWN'

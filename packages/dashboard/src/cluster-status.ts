@@ -38,11 +38,11 @@ export interface SchedulerStatus {
   readonly name: string
   /** `scheduling`, `pending`, `normal` or `paused`. Omitted if this PD does not report it. */
   readonly status?: string
-  /** The scheduler's last decision, or what blocks it. */
+  /** The scheduler's last decision, or the reason why it cannot schedule. */
   readonly summary: string
-  /** Estimated number of operators that it still needs to create. */
+  /** Estimated number of operators that the scheduler still needs to create. */
   readonly waiting_moves: number
-  /** Omitted if nothing is pending or no operator has finished recently. */
+  /** Estimated time until the scheduler is done. Omitted if nothing is pending or no operator has finished recently. */
   readonly seconds_left?: number
 }
 

@@ -8,7 +8,7 @@ export interface LockReport {
   readonly primary: string
   /** The lock type. `pessimistic` means that the key has not been prewritten yet. */
   readonly kind: 'put' | 'delete' | 'lock' | 'pessimistic'
-  /** Pessimistic locks may exist only in the store's memory. */
+  /** Where the lock is stored. A pessimistic lock may exist only in the store's memory. */
   readonly place: 'disk' | 'memory'
   /** Time since the transaction began. */
   readonly age_ms: number
@@ -54,8 +54,9 @@ const lockReportCheck = is.having<LockReport>({
 const locksCheck = is.arrayOf(lockReportCheck)
 
 /**
- * Returns the locks whose TTL has expired, which other transactions may resolve. A live client only extends the TTL of
- * its primary lock, so that lock decides for the whole transaction. If it is not listed, each lock's own TTL applies.
+ * Returns the locks whose TTL has expired, which other transactions may resolve. A client's heartbeats extend only the
+ * TTL of the primary lock, so that TTL applies to all locks of the transaction. If the primary lock is not in `locks`,
+ * each lock's own TTL applies.
  *
  * @param locks the locks of all stores, because the primary may be on another store
  */

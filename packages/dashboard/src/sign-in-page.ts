@@ -1,7 +1,7 @@
 import { checkArgument, type HttpResponse, is } from '@stratakv/core'
 import { securityHeaders } from './site.ts'
 
-/** Why the form is shown again. */
+/** Why sign-in failed: the token is `wrong`, or its validity is `unknown` because PD is unreachable. */
 export type SignInFailure = 'wrong' | 'unknown'
 
 const failures: Record<SignInFailure, string> = {

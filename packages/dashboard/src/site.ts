@@ -19,7 +19,10 @@ const contentTypes: Record<string, string> = {
   '.svg': 'image/svg+xml',
 }
 
-/** Forbids external resources, framing and inline scripts, so that even a key that looks like HTML is harmless. */
+/**
+ * Security headers for all pages. They forbid external resources, framing and inline scripts, so that HTML in a stored
+ * key cannot run code.
+ */
 export const securityHeaders = {
   'content-security-policy':
     "default-src 'self'; img-src 'self' data: blob:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'",

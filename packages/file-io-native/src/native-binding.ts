@@ -3,8 +3,8 @@ import { createRequire } from 'node:module'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
 /**
- * The Rust class of `native/src/binding.rs`. Its calls return immediately. `slot` is the number under which Rust
- * reports the outcome later.
+ * The Rust class in `native/src/binding.rs`. Its methods submit an operation and return immediately. `slot` is the
+ * request id under which Rust later reports the completion.
  */
 export interface NativeDisk {
   readonly hasRing: boolean
@@ -41,15 +41,18 @@ export interface NativeBinding {
   readonly NativeDisk: new (options: NativeDiskOptions, wake: () => void) => NativeDisk
 }
 
-/** Must be increased here and in binding.rs with each change of {@link NativeDisk}, so that a binary of another version is not used. */
+/**
+ * Version of the {@link NativeDisk} interface. Increment it here and in binding.rs on every change, so that an
+ * incompatible binary is rejected.
+ */
 export const interfaceVersion = 1
 
 /** The loaded binary, or the reason why it is unavailable. */
 export type FoundBinding = { readonly binding: NativeBinding } | { readonly unavailableReason: string }
 
 /**
- * Loads the binary: the one that `npm run build:native` has built in this package's directory, or else the one in the package for this
- * platform, which npm installs as an optional dependency.
+ * Loads the binary. Prefers a local build (`npm run build:native`) in this package's directory, and falls back to the
+ * platform-specific package, which npm installs as an optional dependency.
  */
 export function findBinding(packageDirectory = installedDirectory()): FoundBinding {
   const target = platformTarget()
@@ -98,7 +101,7 @@ export function platformTarget(): string {
   return `${platform}-${arch}`
 }
 
-/** True when Node runs on glibc. Its report has glibc's version then. */
+/** True if Node runs on glibc, in which case its diagnostic report includes the glibc version. */
 function isGlibc(): boolean {
   // Node's types do not have this option yet.
   const report = process.report as NodeJS.ProcessReport & { excludeNetwork: boolean }

@@ -8,12 +8,14 @@ interface PendingCall {
   reject(error: Error): void
 }
 
-/** Maximum outcomes read from Rust at a time. */
+/** Maximum number of completions fetched from Rust in one `drain` call. */
 const maxDrainCount = 256
-/** Array elements per outcome: the slot, a failure flag (0 or 1), and the result. */
+/** Array elements per completion: the slot, a failure flag (0 or 1), and the result. */
 const outcomeNumbers = 3
 
-/** The calls in flight in Rust. Each has a slot number, under which Rust reports the outcome. */
+/**
+ * Tracks the calls that are in flight in Rust. Each has a slot (a request id), under which Rust reports its completion.
+ */
 export class NativeCalls {
   readonly disk: NativeDisk
   readonly #pending: (PendingCall | undefined)[] = []
@@ -32,8 +34,8 @@ export class NativeCalls {
   }
 
   /**
-   * Runs the call that `begin` starts under the given slot. Resolves to its result: a number of bytes, an offset, a
-   * size, or a file id.
+   * Allocates a slot and calls `submit` with it. Resolves to the call's result: a number of bytes, an offset, a size,
+   * or a file id.
    */
   run(path: string, operation: string, begin: (slot: number) => void): Promise<number> {
     return new Promise((resolve, reject) => {
@@ -41,7 +43,7 @@ export class NativeCalls {
       // Reject rather than queue: a caller with thousands of calls in flight has a bug, which queueing would hide.
       if (this.#inFlightCount >= this.disk.pendingCountMax) throw new FileIoError(path, operation, 'EAGAIN')
       const slot = this.#freeSlots.pop() ?? this.#pending.length
-      // Called before the slot is recorded: if it throws, no call has been started, and the caller gets the error.
+      // Submit before recording the slot: if this throws, no call has been started, and the caller gets the error.
       begin(slot)
       this.#pending[slot] = { path, resolve, reject }
       if (this.#inFlightCount++ === 0) this.disk.keepAlive(true)

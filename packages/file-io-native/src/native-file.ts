@@ -1,7 +1,7 @@
 import { ClosedError, checkArgument, checkBytes, type File, FileIoError, is } from '@stratakv/core'
 import type { NativeCalls } from './native-calls.ts'
 
-/** Numbers that binding.rs expects. 0 means no sync. */
+/** Sync mode codes, as defined in binding.rs. 0 means no sync. */
 const syncKinds = { data: 1, all: 2 } as const
 
 const syncCheck = is.oneOf('data', 'all')
@@ -39,7 +39,7 @@ export class NativeFile implements File {
     checkArgument('offset', offset, is.unsigned)
     if (sync !== undefined) checkArgument('sync', sync, syncCheck)
     const kind = sync === undefined ? 0 : syncKinds[sync]
-    // A copy of the array, because Rust may use it until the call completes, and the caller may change its own.
+    // Copy the array, because Rust uses it until the call completes and the caller may modify the original.
     await this.#change('write', (disk, slot) => disk.write(slot, this.#number, [...chunks], offset, kind))
   }
 

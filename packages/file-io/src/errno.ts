@@ -9,11 +9,11 @@ export function typedError(error: unknown, path: string, operation: string): Err
   const errno = errnoOf(error)
   const options = { cause: error }
   if (errno !== undefined) return fileError(errno, path, operation, options)
-  // The error does not come from the system, so it is a bug and must keep its own class.
+  // This is not a system error, so it indicates a bug. Return it unchanged.
   return error instanceof Error ? error : new FileIoError(path, operation, 'EIO', options)
 }
 
-/** The system's name of an error, e.g. `ENOENT`, or undefined if the error does not come from the system. */
+/** Returns the errno name of a system error, e.g. `ENOENT`, or undefined for any other error. */
 export function errnoOf(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('code' in error) || typeof error.code !== 'string') return undefined
   // Codes like ERR_OUT_OF_RANGE come from Node's own checks of arguments.

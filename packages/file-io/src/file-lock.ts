@@ -14,11 +14,11 @@ const descriptor = {
 }
 
 /**
- * Takes an exclusive lock on the file at `path`. The lock belongs to the open file description, so it also excludes other callers in this
- * process, and the kernel releases it when the process exits.
+ * Takes an exclusive lock on the file at `path`. The lock belongs to the open file description, so it also excludes
+ * other callers in this process, and the kernel releases it when the process exits.
  *
- * The lock file is not removed after release. Otherwise one process could lock the removed file while another locks a new file of the same
- * name. The file's text names the holder, for error messages only.
+ * The lock file is not removed after release. Otherwise one process could lock the removed file while another locks a
+ * new file of the same name. The file contains the holder's process id, which is used only in error messages.
  */
 export async function lockFile(path: string): Promise<FileLock> {
   const { tryLock } = loadAddon(path)
@@ -33,7 +33,8 @@ export async function lockFile(path: string): Promise<FileLock> {
     throw errnoOf(error) === 'EBUSY' ? new FileLockedError(path, undefined, { cause: error }) : error
   }
   let releasing: Promise<void> | undefined
-  // The name is cleared while the lock is still held, because later it could be the name of the next holder.
+  // Clear the process id while the lock is still held. After the release, the file could already contain the next
+  // holder's id.
   return { release: () => (releasing ??= descriptor.truncate(fd, 0).finally(() => descriptor.close(fd))) }
 }
 
@@ -52,7 +53,10 @@ function loadAddon(path: string): { tryLock(fd: number): boolean } {
   }
 }
 
-/** The holder that the lock file names. Undefined if the holder has not written its name yet, or if the file cannot be read. */
+/**
+ * Reads the holder's process id from the lock file. Returns undefined if the holder has not written it yet, or if the
+ * file cannot be read.
+ */
 async function readHolder(path: string): Promise<string | undefined> {
   try {
     return /^process \d+/.exec(await readFile(path, 'utf8'))?.[0]

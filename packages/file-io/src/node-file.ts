@@ -16,9 +16,12 @@ export class NodeFile implements File {
   readonly #writable: boolean
   readonly #writes: FileWrites
   readonly #resizeLock = new ResizeLock()
-  /** See {@link FileWrites.openDurable}. */
+  /** A second handle to the file, opened lazily with O_DSYNC; see {@link FileWrites.openDurable}. */
   #durable: Promise<FileHandle | undefined> | undefined
-  /** Changes of the file that did not sync themselves, and how many of them a later sync has made durable. */
+  /**
+   * `#changeCount` counts modifications that need a sync, and `#syncedCount` those already synced. It starts at 1,
+   * because the file may have unsynced data from before it was opened.
+   */
   #changeCount = 1
   #syncedCount = 0
   #inFlightCount = 0
@@ -58,7 +61,8 @@ export class NodeFile implements File {
     if (sync !== undefined) checkArgument('sync', sync, syncCheck)
     return this.#run('write', async () => {
       this.#assertWritable('write')
-      // One call that writes and syncs is faster than two. It syncs only its own bytes, so nothing else may be unsynced.
+      // An O_DSYNC write is faster than a write followed by a sync. But it syncs only its own bytes, so it can be used
+      // only if nothing else is unsynced.
       const durable = sync === 'data' && this.#syncedCount === this.#changeCount ? await this.#openDurable() : undefined
       await this.#resizeLock.write(() => this.#write(durable ?? this.#handle, chunks, offset))
       if (durable !== undefined) return
@@ -78,7 +82,8 @@ export class NodeFile implements File {
     checkArgument('chunks', chunks, is.byteArrays)
     return this.#run('append', () => {
       this.#assertWritable('append')
-      // The size is read each time, because another handle may have changed it. A caller that knows it can save this fstat with `writeAt`.
+      // Read the size every time, because another handle may have changed it. A caller that knows the size can avoid
+      // this fstat by using `writeAt`.
       return this.#resizeLock.write(async () => {
         const end = await this.#size()
         await this.#write(this.#handle, chunks, end)

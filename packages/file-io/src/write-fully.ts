@@ -8,7 +8,10 @@ type Written = (error: Error | null, byteCount: number) => void
 export interface FileWrites {
   write(fd: number, chunk: Uint8Array, start: number, length: number, offset: number, written: Written): void
   writev(fd: number, chunks: readonly Uint8Array[], offset: number, written: Written): void
-  /** Opens the same file again, so that each write returns when its bytes are durable. `undefined` where the system does not offer that. */
+  /**
+   * Reopens the file with O_DSYNC, so that each write returns only when its bytes are durable. Resolves to `undefined`
+   * where this is not supported.
+   */
   openDurable(fd: number): Promise<FileHandle | undefined>
 }
 
@@ -16,8 +19,8 @@ export const systemWrites: FileWrites = {
   write,
   writev,
   /**
-   * The file is opened by its descriptor, because its name may belong to another file by now. Only Linux can do that.
-   * On macOS, O_DSYNC would also guarantee less than fdatasync does there.
+   * Reopens by file descriptor, because the path may now refer to another file. Only Linux supports that. On macOS,
+   * O_DSYNC would also give weaker guarantees than fdatasync.
    */
   async openDurable(fd) {
     if (process.platform !== 'linux') return undefined
@@ -33,7 +36,7 @@ const maxWriteBytes = 2 ** 30
 
 export interface FileWrite {
   readonly fd: number
-  /** For errors. */
+  /** Used only in error messages. */
   readonly path: string
   readonly chunks: readonly Uint8Array[]
   readonly offset: number

@@ -1,13 +1,13 @@
 import { type CompactionBacklog, compactionBacklogCheck, type Instant, is } from '@stratakv/core'
 
-/** What has happened since the previous observation. */
+/** The input to a policy: the engine's state, and the client writes since the previous observation. */
 export interface FlowObservation {
   readonly now: Instant
   /** See `FlowSignals.backlogs`. */
   readonly backlogs: readonly CompactionBacklog[]
   /** True while the engine removes a range of keys: see `FlowSignals.rangeDeletionCount`. */
   readonly isDeletingRange: boolean
-  /** Bytes of the writes that were charged, less those that were refunded. Only writes of clients count. */
+  /** Bytes charged for client writes, minus refunds. */
   readonly chargedBytes: number
   /** True if a write was delayed or rejected because of the limits. If false, client demand was fully met. */
   readonly wasLimitReached: boolean
@@ -29,7 +29,7 @@ export interface FlowStep {
   readonly action: string
   /** E.g. `7 files at level 0, more than 6`. */
   readonly cause: string
-  /** The tree that caused the step: the first of its column families. */
+  /** The LSM tree that caused the action, identified by its first column family. */
   readonly cf: string
 }
 

@@ -28,7 +28,7 @@ export const defaultFlowThresholds: FlowThresholds = {
   hardPendingCompactionBytesLimit: GiB(1024),
 }
 
-/** For each threshold its key in TiKV's configuration file, and how a value is shown. */
+/** The TiKV config key and the value formatter of each threshold. */
 const descriptions: Readonly<Record<keyof FlowThresholds, { readonly key: string; text(value: number): string }>> = {
   memtablesThreshold: { key: 'storage.flow-control.memtables-threshold', text: String },
   l0FilesThreshold: { key: 'storage.flow-control.l0-files-threshold', text: String },
@@ -67,7 +67,7 @@ const givenCheck = is.options<Partial<FlowThresholds>>({
 
 /** Fills in the defaults. @throws FlowThresholdError */
 export function flowThresholds(given: Partial<FlowThresholds> = {}): FlowThresholds {
-  checkArgument('given', given, givenCheck)
+  checkArgument('options', given, givenCheck)
   const thresholds = withDefaults(defaultFlowThresholds, given)
   for (const name of Object.keys(defaultFlowThresholds) as (keyof FlowThresholds)[]) {
     const value = thresholds[name]
@@ -84,13 +84,13 @@ export function flowThresholds(given: Partial<FlowThresholds> = {}): FlowThresho
 
 export interface LoweredThresholds {
   readonly thresholds: FlowThresholds
-  /** What was lowered and why: one line for each threshold, for the log. */
+  /** One log line for each lowered threshold, with the reason. */
   readonly notes: readonly string[]
 }
 
 /**
- * The backlog keeps growing for a while after throttling starts, so that must start well below the engine's stall
- * threshold.
+ * Fraction of the engine's stall threshold at which throttling starts. The margin is needed because the backlog keeps
+ * growing for a while after throttling starts.
  */
 const stallThresholdRatio = 3 / 4
 
@@ -105,7 +105,7 @@ export function thresholdsBelowWriteStall(
   wanted: Partial<FlowThresholds>,
   stallThresholds: WriteStallThresholds,
 ): LoweredThresholds {
-  checkArgument('wanted', wanted, givenCheck)
+  checkArgument('requested', wanted, givenCheck)
   checkArgument('stallThresholds', stallThresholds, writeStallThresholdsCheck)
   const thresholds = flowThresholds(wanted)
   const notes: string[] = []

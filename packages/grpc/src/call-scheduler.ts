@@ -6,7 +6,7 @@ export interface WaitingCall {
   run(): void
 }
 
-/** Maximum number of calls run per event loop iteration. This many take several milliseconds. */
+/** Maximum number of calls run per event loop iteration. A full batch takes several milliseconds. */
 const maxCallsPerIteration = 64
 
 /**

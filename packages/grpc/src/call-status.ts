@@ -35,7 +35,7 @@ const httpCodes: Readonly<Record<number, RpcStatusCode>> = {
   504: rpcStatus.unavailable,
 }
 
-/** The outcome of a stream that a live server reset before it sent a status. */
+/** The error for a stream that the server reset (RST_STREAM) before sending a status. */
 export function outcomeOfReset(resetCode: number | undefined): RpcStatusError {
   const because = `the stream was reset with code ${resetCode ?? 'unknown'}`
   switch (resetCode) {

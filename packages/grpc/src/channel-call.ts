@@ -55,7 +55,10 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
     return this.#isFinished
   }
 
-  /** Starts the timeout and listens to the abort signal. False: the call has already ended and must not be sent. */
+  /**
+   * Starts the timeout and subscribes to the abort signal. Returns false if the call has already ended and must not be
+   * sent.
+   */
   begin(): boolean {
     const { signal, timeoutMs } = this.#options ?? {}
     if (signal?.aborted) {
@@ -106,7 +109,7 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
       if (this.#outcome !== undefined && !this.#isFinished) this.ended(this.#outcome)
     })
     let failure: Error | undefined
-    // Kept for 'close', which always follows and decides the outcome.
+    // Save the error for the 'close' handler, which always runs next and determines the outcome.
     stream.on('error', (error) => {
       failure = error
     })
@@ -131,7 +134,7 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
     this.guarded(() => this.opened(stream))
   }
 
-  /** Runs `run`. An encoding or decoding error fails only this call. */
+  /** Calls `run` and aborts the call if it throws, so that an encoding or decoding error fails only this call. */
   protected guarded(run: () => void): void {
     try {
       run()

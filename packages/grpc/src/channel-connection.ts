@@ -160,8 +160,8 @@ export class ChannelConnection {
       this.#keepalive?.cancel()
     }
     session.on('goaway', leave)
-    // An alert after the handshake, for example because our certificate was rejected, reaches only the socket: the
-    // session neither reports it nor closes (Node 20).
+    // A TLS alert after the handshake, for example because our certificate was rejected, is emitted only on the
+    // socket: the session neither reports it nor closes (Node 20).
     socket.on('error', (error) => {
       leave()
       session.destroy()
@@ -184,8 +184,8 @@ export class ChannelConnection {
   }
 
   /**
-   * Pings an idle connection and destroys it if the ping times out, because a server that vanished does not close its
-   * connections.
+   * Pings an idle connection and destroys it if the ping times out, because a server that crashed or is partitioned
+   * away does not close its connections.
    */
   #keepAlive(session: ClientHttp2Session, socket: Socket): void {
     const { clock } = this.#deps

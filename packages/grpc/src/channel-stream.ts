@@ -17,7 +17,7 @@ const earlyHighWaterMark = 16 * 1024
 
 /** A streaming call: it may send and receive more than one message. */
 export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements RpcCallStream<Req, Res> {
-  /** Frames written before there was a stream. */
+  /** Frames written before the HTTP/2 stream was opened. */
   #early: Buffer[] = []
   #earlyByteCount = 0
   #isHalfClosed = false
@@ -113,8 +113,8 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
       const bytes = this.reader.next()
       if (bytes === undefined) break
       const message = this.method.response.decode(bytes)
-      // An error in the caller's own callback must not look like an invalid response, so it is thrown outside this
-      // call.
+      // Rethrow an error from the caller's callback asynchronously, so that it is not mistaken for an invalid
+      // response.
       try {
         this.#receive?.(message)
       } catch (error) {

@@ -4,8 +4,8 @@ import { HealthCheckResponse_ServingStatus as Status } from '@stratakv/proto/hea
 
 /**
  * The grpc.health.v1.Health service for the server as a whole (service name `""`). client-go and client-java probe
- * every address with it, and client-java never follows a leader that does not respond. The status is always SERVING: if
- * the server is gone, the connection breaks.
+ * every address with it, and client-java never switches to a leader that fails the probe. The status is always SERVING;
+ * clients detect a stopped server by its closed connection.
  */
 export function healthService(): MethodBinding[] {
   return [

@@ -49,7 +49,7 @@ export class FrameReader {
     return this.#byteCount > 0
   }
 
-  /** Estimated memory of what was pushed and has not been returned by `next`. */
+  /** Estimated memory of the buffered data that `next` has not returned yet. */
   get bufferedBytes(): number {
     return this.#byteCount + this.#more.length * objectBytes
   }

@@ -88,7 +88,10 @@ export interface PdClientDeps {
 export interface PdClientOptions {
   /** `host:port` or URL of some PD members. The client discovers the others. */
   readonly endpoints: readonly string[]
-  /** The only cluster to use. Default: that of a majority of the endpoints, or else the one on which all that respond agree. */
+  /**
+   * The expected cluster ID. Default: the ID that a majority of the endpoints report, or else the ID that all
+   * responding endpoints agree on.
+   */
   readonly clusterId?: ClusterId | undefined
   /** Timeout per request. Default: 3 s, as in client-go. */
   readonly timeoutMs?: number
@@ -258,7 +261,7 @@ export class PdClient implements PlacementDriver {
     for (let calls = 0; calls < maxSingleIdCalls; calls++) {
       const reply = await this.#call(pdMethods.allocID, { count: count - runCount })
       // PD versions without the `count` field allocate one ID and return a count of 0. If another client allocated IDs
-      // in between, the run starts over.
+      // in between, start collecting consecutive IDs again.
       const given = Math.max(1, reply.count)
       const firstGiven = reply.id - given + 1
       if (firstGiven < 1) throw new PdProtocolError(`PD allocated invalid ID ${firstGiven}`)
@@ -334,7 +337,7 @@ export class PdClient implements PlacementDriver {
     onRenewed: () => void = () => {},
   ): RegionHeartbeats {
     checkArgument('onOperator', onOperator, is.function)
-    checkArgument('onRenewed', onRenewed, is.function)
+    checkArgument('onReconnect', onRenewed, is.function)
     if (this.#isClosed) throw new ClosedError('PD client')
     const reports = new PdHeartbeatStream({ ...this.#deps, members: this.#members }, { onOperator, onRenewed })
     this.#heartbeats.add(reports)
@@ -409,7 +412,8 @@ export class PdClient implements PlacementDriver {
 
   async advanceTxnSafePoint(target: Timestamp): Promise<Timestamp> {
     checkArgument('target', target, is.uint64)
-    // Every version of PD and its clients uses this etcd key. PD's dedicated RPC is newer than most of them.
+    // Use the etcd key, which every version of PD and its clients supports. The dedicated RPC exists only in recent PD
+    // versions.
     for (;;) {
       const record = (await this.records.read(savedSafePointKey)).find(({ name }) => name === savedSafePointKey)
       const present = record !== undefined && /^\d{1,20}$/.test(record.text) ? BigInt(record.text) : 0n
@@ -440,7 +444,7 @@ export class PdClient implements PlacementDriver {
     return {
       serviceId: new TextDecoder().decode(reply.serviceId),
       safePoint: reply.minSafePoint,
-      // PD returns the remaining TTL, so "never" comes back slightly smaller than it was sent.
+      // PD returns the remaining TTL, so an infinite TTL comes back slightly smaller than it was sent.
       ttlSeconds: reply.ttl > ttlNever / 2n ? Number.POSITIVE_INFINITY : Number(reply.ttl),
     }
   }
@@ -485,8 +489,8 @@ export class PdClient implements PlacementDriver {
     const { rpc } = this.#deps
     const options = { timeoutMs: this.#timeoutMs, skipBackoff: true }
     return this.#onLeader(undefined, async ({ address, clusterId }) => {
-      // etcd requests carry no cluster ID, so a node of another cluster would serve them. This request makes such a
-      // node fail first.
+      // etcd requests carry no cluster ID, so a node of another cluster would serve them. Send a PD request first to
+      // verify the cluster ID.
       await rpc.unary(address, pdMethods.isBootstrapped, { header: RequestHeader.create({ clusterId }) }, options)
       return rpc.unary(address, method, request, options)
     })
@@ -534,7 +538,7 @@ function checkCount(what: string, count: number, maxCount: number): void {
   if (!Number.isInteger(count) || count < 1 || count > maxCount) throw new PdCountError(what, count, maxCount)
 }
 
-/** When the leader is unknown, some replies have a peer without an id and others have no peer. */
+/** If the leader is unknown, PD may either omit it or return a peer with ID 0. */
 function withLeader({ region, leader }: LeaderFields): RegionWithLeader | undefined {
   if (region === undefined || region.id === 0) return undefined
   return {

@@ -9,12 +9,12 @@ export interface ClusterClaim {
 }
 
 /**
- * Decides which cluster a list of endpoints refers to, when one of them may have been reused for another cluster. A cluster wins as soon as it
- * accounts for a majority of the endpoints. Otherwise all endpoints that respond must agree.
+ * Determines the cluster ID for a list of endpoints, some of which may have been reused for another cluster. Resolves
+ * as soon as a majority of the endpoints belong to one cluster. Otherwise all endpoints that respond must agree.
  *
  * @param endpoints distinct addresses
  * @param query resolves to `undefined` for an endpoint that has no cluster yet
- * @throws NoPdLeaderError when no endpoint names a cluster, PdClusterMismatchError
+ * @throws NoPdLeaderError if no endpoint reports a cluster ID, PdClusterMismatchError
  */
 export function identifyCluster(
   endpoints: readonly string[],

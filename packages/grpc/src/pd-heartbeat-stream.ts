@@ -36,7 +36,7 @@ export interface PdHeartbeatListener {
   onRenewed(): void
 }
 
-/** Minimum time between `onRenewed` calls, and between attempts to find a leader for them. */
+/** Minimum time between `onReconnect` calls, and between attempts to find the PD leader after the stream is lost. */
 const renewMs = 250
 const maxRenewMs = 2000
 

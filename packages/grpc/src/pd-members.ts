@@ -44,11 +44,14 @@ export interface PdMembersDeps {
 /** If a member has not responded within this time, the next one is queried concurrently. */
 const hedgeDelayMs = 100
 /**
- * After a failed leader search, no new one starts for this long, however many callers there are. This limits a client
- * to 20 searches per second during an election.
+ * Minimum time between a failed leader search and the next one, for all callers together. This limits a client to 20
+ * searches per second during an election.
  */
 const minSearchIntervalMs = 50
-/** Interval of member list refreshes. Waiting for a failure is too late: by then all known members may have been replaced. */
+/**
+ * Interval between refreshes of the member list. Refreshing only after a failure would be too late, because all known
+ * members may have been replaced by then.
+ */
 const refreshIntervalMs = 5000
 
 /**
@@ -136,7 +139,7 @@ export class PdMembers {
     if (this.#isClosed) return
     this.#refreshTimer ??= this.#deps.clock.after(refreshIntervalMs, () => {
       this.#refreshTimer = undefined
-      // A follower's list may lag.
+      // Query the leader first, because a follower's member list may be stale.
       this.#lastResponder = this.#leader?.address ?? this.#lastResponder
       this.#refresh().catch((error) => {
         if (!(error instanceof ClosedError)) this.#scheduleRefresh()
@@ -144,7 +147,10 @@ export class PdMembers {
     })
   }
 
-  /** @param failed a suspect leader, accepted only if it reports itself as the leader */
+  /**
+   * @param failedAddress a leader that is suspected to have failed. It is accepted only if it reports itself as the
+   * leader
+   */
   #refresh(failed = this.#failed): Promise<PdLeader> {
     this.#pendingSearch ??= this.#search(failed)
       .then(
@@ -265,7 +271,8 @@ export class PdMembers {
     this.#lastResponder = address
     this.#clusterId = clusterId
     const leaderUrl = leader?.clientUrls[0]
-    // Without a leader the list may be stale, as on a removed member. It is still better than none.
+    // A member that knows no leader, such as a removed one, may have a stale member list. Use that list only if there
+    // is no other.
     if (leaderUrl !== undefined || this.#members.length === 0)
       this.#members = members.map((member) => toMember(member, leader?.memberId))
     if (leader === undefined || leaderUrl === undefined) return undefined

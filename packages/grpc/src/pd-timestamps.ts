@@ -20,16 +20,13 @@ import { callerAbortedError, isTransient, RetryBudget } from './pd-retry.ts'
 
 /** Maximum number of waiting callers. Further ones are rejected with PdBusyError. */
 const maxWaiting = 100_000
-/**
- * Callers are batched into one request up to this many timestamps, as in PD's own proxies. A single caller may request
- * more.
- */
+/** Maximum number of timestamps in one batched request, as in PD's own proxies. A single caller may request more. */
 const maxBatchTimestamps = 10_000
 /** Maximum requests in flight: enough to hide a round trip, few enough for batches to form behind them. */
 const maxInFlight = 4
 /** Maximum timestamps per caller. They must all fit in one physical millisecond. */
 const maxCount = logicalCount - 1
-/** How often pending requests are checked. A request older than this triggers a leader check. */
+/** Interval between checks of the pending requests. A request older than this triggers a leader check. */
 const checkIntervalMs = 250
 
 interface Waiter {
@@ -213,7 +210,7 @@ export class PdTimestamps {
     const last = composeTimestamp(timestamp.physical, timestamp.logical)
     let next = last - BigInt(count)
     if (next < this.#greatest) {
-      // A timestamp from the past could undo later commits, so the callers get an error instead.
+      // A timestamp that goes backward would break transaction ordering, so the callers get an error instead.
       const error = new PdProtocolError(
         `timestamps went backward: received ${count} ending at ${last} after ${this.#greatest}`,
       )
@@ -255,7 +252,7 @@ export class PdTimestamps {
     for (const waiter of waiters) settle(waiter, () => waiter.reject(error))
   }
 
-  /** Uses one timer for all waiting callers, because a timer each would cost more than the timestamp. */
+  /** Uses one timer for all waiting callers, because a timer per caller would cost more than fetching the timestamp. */
   #scheduleCheck(): void {
     this.#checkTimer ??= this.#deps.clock.after(checkIntervalMs, () => {
       this.#checkTimer = undefined

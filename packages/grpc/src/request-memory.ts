@@ -4,16 +4,16 @@ import { type Clock, type Instant, KiB, maxMessageFields, RpcStatusError, rpcSta
 export const objectBytes = 128
 
 /**
- * Requests up to this size are always admitted, so that heartbeats and point reads continue. Limits on streams and
- * commands bound their number.
+ * Requests up to this size are always admitted, so that heartbeats and point reads keep working. Their number is
+ * bounded by the limits on streams and commands.
  */
 const maxSmallBytes = KiB(16)
 /**
- * A request may take this many times the memory that it leaves free, so the largest are rejected first (Choudhury and Hahne, "Dynamic queue
- * length thresholds for shared-memory packet switches").
+ * Maximum ratio of a request's size to the memory that remains free after admitting it. This rejects the largest
+ * requests first (Choudhury and Hahne, "Dynamic queue length thresholds for shared-memory packet switches").
  */
 const freeFactor = 4
-/** A request that is still incomplete after this long loses its memory when another request needs it. */
+/** Time after which a partially received request may be evicted to free memory for another request. */
 const maxUploadMs = 10_000
 
 /** The smallest limit under which the largest allowed request is admitted on an idle server. */
@@ -21,13 +21,13 @@ export function defaultMaxRequestBytes(maxReceiveBytes: number): number {
   return (maxReceiveBytes + maxMessageFields * objectBytes) * (1 + 1 / freeFactor)
 }
 
-/** A call that holds an incomplete request. */
+/** A call whose request is only partially received. */
 export interface Upload {
   /** Ends the call, and releases its memory before it returns. */
   evict(error: RpcStatusError): void
 }
 
-/** Accounts for the requests of all connections of a port, from their first byte until their handlers have finished. */
+/** Tracks the memory of all requests on a port, from their first byte until their handlers finish. */
 export class RequestMemory {
   readonly #clock: Clock
   readonly #limitBytes: number
@@ -46,8 +46,8 @@ export class RequestMemory {
 
   /**
    * Changes the memory held by one request of `call`.
-   * @throws RpcStatusError UNAVAILABLE, which clients retry, if it cannot grow that much; it then still holds
-   * `fromBytes`
+   * @throws RpcStatusError UNAVAILABLE, which clients retry, if there is not enough memory; the request then still
+   * holds `fromBytes`
    */
   resize(call: Upload, fromBytes: number, toBytes: number): void {
     if (toBytes > maxSmallBytes && toBytes > fromBytes && !this.#fits(fromBytes, toBytes)) {

@@ -40,14 +40,18 @@ export interface RpcServerOptions {
    * the largest requests are rejected with UNAVAILABLE. Default: just enough for the largest request that is allowed.
    */
   readonly maxRequestBytes?: number
-  /** Calls in flight on one connection; more wait in the client (HTTP/2 SETTINGS_MAX_CONCURRENT_STREAMS). */
+  /**
+   * Maximum number of calls in flight per connection. Further calls wait in the client (HTTP/2
+   * SETTINGS_MAX_CONCURRENT_STREAMS).
+   */
   readonly maxConcurrentStreams: number
   /**
-   * Maximum open connections. A new one beyond it evicts the connection that has sent the least. Default: unlimited.
+   * Maximum open connections. A new one beyond it evicts the connection that has sent the fewest bytes. Default:
+   * unlimited.
    */
   readonly maxConnectionCount?: number
   /**
-   * Limits on replies that clients have not read yet. Above a limit, the connection's unary calls are rejected with
+   * Limits on responses that clients have not read yet. Above a limit, the connection's unary calls are rejected with
    * UNAVAILABLE and its streams get backpressure. Default: 256 MiB in total, 64 MiB per connection.
    */
   readonly unreadReplies?: UnreadRepliesOptions
@@ -83,7 +87,7 @@ export interface RpcServer {
   readonly connectionCount: number
   /** Estimated memory of the requests in flight, in bytes. */
   readonly requestBytes: number
-  /** Bytes of replies that clients have not read yet. */
+  /** Bytes of responses that clients have not read yet. */
   readonly unreadReplyBytes: number
   /**
    * Stops accepting connections and sends GOAWAY. Once no request is in flight, streams end with UNAVAILABLE and connections close.

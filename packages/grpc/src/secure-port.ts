@@ -4,9 +4,12 @@ import type { ServerSecurity } from './server-security.ts'
 
 const handshakeTimeoutMs = 10_000
 
-/** Encrypts incoming connections. */
+/** Performs the TLS handshake on incoming connections. */
 export interface SecurePort {
-  /** Takes over a connection from which nothing has been read. The connection is then passed to `ready`, or destroyed. */
+  /**
+   * Takes over a connection from which nothing has been read. The connection is then passed to `onSecureConnection`, or
+   * destroyed.
+   */
   accept(socket: Socket): Promise<void>
   /** Checks that the client may use gRPC. If not, destroys the connection and returns false. */
   admitsGrpc(socket: Socket): boolean
@@ -19,13 +22,16 @@ export interface SecurePortOptions {
    */
   readonly servesHttp1: boolean
   /**
-   * If true, clients without an accepted certificate are also passed to `ready`. Check `admitsGrpc` before serving them
-   * gRPC.
+   * If true, clients without an accepted certificate are also passed to `onSecureConnection`. Check `admitsGrpc` before
+   * serving them gRPC.
    */
   readonly allowsUnauthenticated: boolean
 }
 
-/** @param ready receives each TLS connection of an authenticated client, or of any client with `allowsUnauthenticated` */
+/**
+ * @param onSecureConnection receives each TLS connection of an authenticated client, or of any client with
+ * `allowsUnauthenticated`
+ */
 export function securePort(
   security: ServerSecurity,
   { servesHttp1, allowsUnauthenticated }: SecurePortOptions,
@@ -54,10 +60,11 @@ export function securePort(
   server.on('secureConnection', (socket) => {
     if (allowsUnauthenticated || admits(socket)) ready(socket)
   })
-  // When a client's certificate is not accepted, `error` only says that the connection is gone.
+  // If the client's certificate is rejected, `error` only reports a closed connection. The cause is in
+  // `authorizationError`.
   server.on('tlsClientError', (error, socket) => {
     const { authorizationError } = socket
-    // OpenSSL's description of the error, without the position in its source files.
+    // OpenSSL's error description, without the source file location.
     const { reason } = error as { reason?: string }
     reject(
       socket,

@@ -65,7 +65,7 @@ export abstract class ServerCall implements RpcCall, Upload {
   #isAborted = false
   #isClosed = false
   #isBusy = false
-  /** Bytes of replies that the client has not read yet. */
+  /** Bytes of responses that the client has not read yet. */
   #heldBytes = 0
   /** Request memory that is held for the bytes in `reader`. */
   #bufferedBytes = 0
@@ -147,7 +147,7 @@ export abstract class ServerCall implements RpcCall, Upload {
     return !this.stream.closed && !this.stream.destroyed
   }
 
-  /** Whether the client must read pending replies before it gets more. */
+  /** True if the connection has too many unread responses. */
   protected get isOverLimit(): boolean {
     return this.context.unread.isOverLimit(this.peer)
   }
@@ -289,7 +289,7 @@ export abstract class ServerCall implements RpcCall, Upload {
     stream.resume()
   }
 
-  /** Reports to `unread` how many reply bytes were read since the last call. */
+  /** Reports to `unread` how many response bytes the client has read since the last call. */
   protected settle(): void {
     if (!this.#isClosed) this.#setHeld(this.stream.writableLength)
   }
@@ -300,13 +300,13 @@ export abstract class ServerCall implements RpcCall, Upload {
     this.dropRequests()
   }
 
-  /** Counts bytes of a reply that is being sent. */
+  /** Counts bytes of a response that is being sent. */
   #addHeld(byteCount: number): void {
     this.#heldBytes += byteCount
     this.context.unread.sent(this.peer, byteCount)
   }
 
-  /** Records that the client has read all but the last `byteCount` reply bytes. */
+  /** Records that the client has read all but the last `byteCount` response bytes. */
   #setHeld(byteCount: number): void {
     const goneBytes = this.#heldBytes - byteCount
     if (goneBytes <= 0) return

@@ -19,7 +19,7 @@ export interface ServerConnectionDeps {
 }
 
 export interface ServerConnectionOptions {
-  /** Calls in flight; more wait in the client (HTTP/2 SETTINGS_MAX_CONCURRENT_STREAMS). */
+  /** Maximum number of calls in flight. Further calls wait in the client (HTTP/2 SETTINGS_MAX_CONCURRENT_STREAMS). */
   readonly maxConcurrentStreams: number
 }
 
@@ -42,7 +42,7 @@ export class ServerConnection {
     const session = performServerHandshake(socket, {
       settings: { maxConcurrentStreams, initialWindowSize: streamWindowBytes },
       // Memory is already limited by the receive windows and by `UnreadReplies`. Node's default of 10 MB would reject
-      // a single large reply.
+      // a single large response.
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
       // Error messages are sent in headers.
       maxSendHeaderBlockLength: Number.MAX_SAFE_INTEGER,
@@ -51,7 +51,7 @@ export class ServerConnection {
     session.setLocalWindowSize(connectionWindowBytes)
     this.#session = session
     session.on('stream', (stream, headers) => serve({ stream, headers, peer }))
-    // The socket closes too, and every call learns of it from its own stream.
+    // Ignore session errors: the socket closes too, and each call is notified through its own stream.
     session.on('error', () => {})
     socket.once('close', () => this.#keepalive?.cancel())
     this.#pingLater()

@@ -50,7 +50,7 @@ export class ServerSecurity {
   readonly #deps: ServerSecurityDeps
   readonly #paths: readonly string[]
   #material: SecureContextOptions = {}
-  /** Identifies the state of the files at the last check, whether they could be used or not. */
+  /** Inode, size and mtime of the files at the last check, whether or not they were valid. */
   #fingerprint = ''
   #pendingCheck: Promise<void> | undefined
 

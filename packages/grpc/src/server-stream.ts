@@ -18,7 +18,7 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
   #unreadCount = 0
   /** True when `write` has returned false and `onDrain` was not called since. */
   #isBlocked = false
-  /** Set while the connection has too many unread replies. Cancels the wait. */
+  /** Set while the connection has too many unread responses. Cancels the wait. */
   #stopWaiting: (() => void) | undefined
 
   constructor(

@@ -38,7 +38,7 @@ export interface SharedPortOptions {
   /** 0 = any free port. */
   readonly port: number
   /**
-   * Maximum open connections. A new one beyond it evicts the connection that has sent the least; see
+   * Maximum open connections. A new one beyond it evicts the connection that has sent the fewest bytes; see
    * {@link leastActive}.
    */
   readonly maxConnectionCount: number

@@ -2,12 +2,12 @@ import type { Clock } from '@stratakv/core'
 import type { SharedPort } from './shared-port.ts'
 import type { UnreadReplies } from './unread-replies.ts'
 
-/** A connection that blocks others must have read some bytes between two checks. */
+/** Interval between checks. A connection that blocks others is closed if it reads nothing during one interval. */
 const checkIntervalMs = 10_000
 
 /**
- * Closes connections that read none of their replies while other clients are waiting for reply memory. A client that is
- * merely slow, or blocks no one, is left alone.
+ * Closes connections that read none of their responses while other clients are waiting for response memory. A client
+ * that is only slow, or that blocks no other client, stays connected.
  *
  * @returns a function that stops the checks
  */

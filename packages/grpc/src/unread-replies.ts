@@ -11,12 +11,12 @@ export interface UnreadRepliesOptions {
 }
 
 /**
- * Once half of the total is used, a connection may hold only this fraction of its own limit. The rest is kept for
- * clients that read.
+ * Fraction of `maxConnectionBytes` that a connection may use once half of the total limit is used. This keeps memory
+ * available for clients that do read.
  */
 const fractionUnderPressure = 1 / 16
 
-/** Responses are dropped when unread ones exceed the total by this much. */
+/** Margin above the total limit at which responses to over-limit connections are dropped. */
 const floodBytes = MiB(512)
 
 interface Waiting {
@@ -25,10 +25,10 @@ interface Waiting {
 }
 
 /**
- * Accounts for replies that were written to the transport but not yet read by the client. A client that sends many
- * requests and reads nothing would keep all its replies in memory. Above a limit, the connection's unary calls are
- * rejected before they run, and its streams get backpressure. The reply that crosses the limit is still sent, and
- * clients that read their replies are unaffected.
+ * Tracks responses that were written to the transport but not yet read by the client. Without a limit, a client that
+ * sends many requests and reads nothing would keep all its responses in memory. Above the limit, the connection's unary
+ * calls are rejected before they run, and its streams get backpressure. The response that crosses the limit is still
+ * sent, and clients that read their responses are unaffected.
  */
 export class UnreadReplies {
   readonly #total: ByteQuota
@@ -52,7 +52,7 @@ export class UnreadReplies {
     return [...this.#byConnection.keys()].filter((connection) => this.isOverLimit(connection))
   }
 
-  /** True when the connection has too many unread replies. `connection` is its `address:port`. */
+  /** True when the connection has too many unread responses. `connection` is its `address:port`. */
   isOverLimit(connection: string): boolean {
     // Fast path: with so few bytes in total, no connection can be over its limit.
     if (this.#ownBytes < this.#maxConnectionBytes * fractionUnderPressure) return false
@@ -61,8 +61,8 @@ export class UnreadReplies {
   }
 
   /**
-   * True when further responses to the connection must be dropped. Back pressure only stops new requests, and thousands that are already in
-   * flight can each return megabytes.
+   * True when further responses to the connection must be dropped. Backpressure only stops new requests, and thousands
+   * that are already in flight can each return megabytes.
    */
   isFlooded(connection: string): boolean {
     return this.#ownBytes >= this.#total.limitBytes + floodBytes && this.isOverLimit(connection)
@@ -72,14 +72,14 @@ export class UnreadReplies {
     return this.#total.usedBytes * 2 >= this.#total.limitBytes
   }
 
-  /** Counts a reply that was handed to the transport. */
+  /** Counts a response that was handed to the transport. */
   sent(connection: string, sizeBytes: number): void {
     this.#total.acquire(sizeBytes)
     this.#ownBytes += sizeBytes
     this.#byConnection.set(connection, (this.#byConnection.get(connection) ?? 0) + sizeBytes)
   }
 
-  /** Releases the bytes of a reply that the client has read, or whose call has ended. */
+  /** Releases the bytes of a response that the client has read, or whose call has ended. */
   release(connection: string, sizeBytes: number): void {
     this.#total.release(sizeBytes)
     this.#ownBytes -= sizeBytes

@@ -7,7 +7,7 @@ import { openLevelEngine } from './level-engine.ts'
 import { fromLevelError } from './level-errors.ts'
 import { syncDirectory } from './write-ahead-log.ts'
 
-/** A corrupt file, with its first fault. */
+/** A corrupt file, with the first corruption found in it. */
 export interface CorruptFile extends FileFault {
   readonly name: string
 }

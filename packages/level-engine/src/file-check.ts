@@ -6,10 +6,10 @@ import { decompressSnappy, SnappyFault } from './snappy.ts'
 
 /** The first corruption in a file. */
 export interface FileFault {
-  /** Position of the fault, in bytes from the start of the file. */
+  /** Offset of the corruption in the file, in bytes. */
   readonly offset: number
   readonly detail: string
-  /** True if no valid record follows, so the fault may be a torn write. */
+  /** True if no valid record follows, so the corruption may be a torn write. */
   readonly isTail: boolean
 }
 
@@ -19,7 +19,10 @@ const trailerBytes = 5
 const tableMagic = [0x8b80fb57, 0xdb477524] as const
 const codecNone = 0
 const codecSnappy = 1
-/** Largest uncompressed block. Most of LevelDB's blocks have 4 KiB, but one with a large value is as large as that value. */
+/**
+ * Maximum uncompressed block size. Most LevelDB blocks are 4 KiB, but a block that holds a large value is as large as
+ * that value.
+ */
 const maxBlockBytes = 1024 * 1024 * 1024
 
 export const logBlockBytes = 32 * 1024
@@ -31,7 +34,7 @@ interface BlockHandle {
   readonly size: number
 }
 
-/** Verifies all blocks of an SST file and returns the first fault. */
+/** Verifies all blocks of an SST file and returns the first corruption. */
 export function checkTable(checksum: Checksum, file: Uint8Array): FileFault | undefined {
   const [first] = walkTable(checksum, file)
   return first === undefined ? undefined : { offset: first.offset, detail: first.message, isTail: false }
@@ -42,8 +45,8 @@ const unusableCodec = 0x7f
 
 /**
  * Returns a copy of the SST file with corrupt blocks marked so that LevelDB skips them. LevelDB would not detect them,
- * because it verifies no checksums, even during repair. Returns `undefined` if no block is corrupt, or if the index
- * block is.
+ * because it verifies no checksums, even during repair. Returns `undefined` if no block is corrupt, or if the
+ * corruption cannot be skipped (for example, in the index block).
  */
 export function markCorruptBlocks(checksum: Checksum, file: Uint8Array): Uint8Array | undefined {
   const blocks = walkTable(checksum, file).map(({ block }) => block)
@@ -86,7 +89,8 @@ function walkTable(checksum: Checksum, file: Uint8Array): BlockFault[] {
 class BlockFault extends Error {
   readonly offset: number
   /**
-   * The corrupt block, if LevelDB can skip it. Undefined if the fault is in the index, which makes the file unreadable.
+   * The corrupt block, if LevelDB can skip it. Undefined if the corruption is in the index, which makes the file
+   * unreadable.
    */
   readonly block: BlockHandle | undefined
   constructor(offset: number, detail: string, block?: BlockHandle) {
@@ -143,7 +147,7 @@ function handlesIn(block: Uint8Array, { offset }: BlockHandle): BlockHandle[] {
   return handles
 }
 
-/** Checks the records of a WAL or MANIFEST file, which have the same format, and returns the first fault. */
+/** Checks the records of a WAL or MANIFEST file, which have the same format, and returns the first corruption. */
 export function checkLog(checksum: Checksum, file: Uint8Array): FileFault | undefined {
   const fault = (offset: number, detail: string): FileFault => ({
     offset,
@@ -157,7 +161,7 @@ export function checkLog(checksum: Checksum, file: Uint8Array): FileFault | unde
       at += left
       continue
     }
-    // A record truncated by the end of the file is not a fault: a crash can leave one, and LevelDB ignores it too.
+    // A record truncated by the end of the file is not corruption: a crash can leave one, and LevelDB ignores it too.
     if (at + logHeaderBytes > file.length) return undefined
     const view = new DataView(file.buffer, file.byteOffset + at, logHeaderBytes)
     const length = view.getUint16(4, true)
@@ -178,13 +182,16 @@ export function checkLog(checksum: Checksum, file: Uint8Array): FileFault | unde
   return undefined
 }
 
-/** Whether a valid record follows the one at `at`: directly after it, if its length is right, or in a later block. */
+/**
+ * Whether a valid record follows the record at `at`, either directly (assuming that `length` is correct) or in a later
+ * block.
+ */
 function isFollowed(checksum: Checksum, file: Uint8Array, at: number, length: number): boolean {
   return isValidRecordAt(checksum, file, at + logHeaderBytes + length) || hasValidRecord(checksum, file, nextBlock(at))
 }
 
 /**
- * Whether one of the blocks from `from` on begins with a valid record. Each block begins with a record, so earlier
+ * Whether any block at or after offset `from` begins with a valid record. Each block begins with a record, so earlier
  * corruption does not matter.
  */
 function hasValidRecord(checksum: Checksum, file: Uint8Array, from: number): boolean {

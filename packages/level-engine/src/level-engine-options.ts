@@ -1,6 +1,6 @@
 import { type ByteCount, is } from '@stratakv/core'
 
-/** On which thread data is read; see {@link LevelEngineOptions.reads}. */
+/** Whether reads run on the event loop or on the thread pool; see {@link LevelEngineOptions.reads}. */
 export type ReadMode = 'inline' | 'threaded'
 
 export interface LevelEngineOptions {

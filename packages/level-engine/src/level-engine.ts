@@ -54,7 +54,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
   readonly flowSignals: LevelFlowSignals
   readonly #log: WriteAheadLog
   readonly #queue: WriteQueue
-  /** The version that new readers share. Undefined if there is none yet, or if the database has changed since the last one. */
+  /** The database version (a lazy snapshot) that new readers share. Created on demand, and reset by every write. */
   #current: LevelVersion | undefined
   /** True while LevelDB is writing. */
   #isWriting = false
@@ -81,8 +81,9 @@ class LevelEngine implements KvEngine, IteratorOwner {
     this.#checkOpen()
     const encoded = diskKey(cf, key)
     if (!this.#isWriting) return read(this, encoded)
-    // During a write, a read without a snapshot may already see it while a snapshot does not. All readers therefore
-    // use the same version. Otherwise a caller could see a write with one kind of read and then miss it with another.
+    // During a write, a read without a snapshot may already see the new data while a snapshot read does not. All
+    // readers therefore share one version. Otherwise a caller could see a write with one kind of read and then miss it
+    // with the other.
     const version = this.acquireVersion()
     try {
       return read(this, encoded, version)

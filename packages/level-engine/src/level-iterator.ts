@@ -20,16 +20,24 @@ type NativeIterator = Iterator<LevelDatabase, Uint8Array, Uint8Array>
 type Entry = [key: Uint8Array, value: Uint8Array]
 type Direction = 'forward' | 'backward'
 
-/** Size of the first read after a seek, if `expectedCount` is not set. A read has a fixed cost of about 20 entries. */
+/**
+ * Default number of entries in the first read after a seek. The fixed overhead of a read equals the cost of about 20
+ * entries.
+ */
 const firstReadCount = 16
 
-/** Each further read after the same seek is larger by this factor, so that long scans soon run at full speed. */
+/**
+ * Growth factor of the read size between consecutive reads after a seek, so that long scans quickly reach full speed.
+ */
 const readGrowth = 4
 
 /** Maximum entries per read. Receiving this many blocks the event loop for about 2 ms. */
 const maxReadCount = 1000
 
-/** A read ends when it has more than this many bytes. An iterator keeps only the entries of its last read in memory. */
+/**
+ * Soft limit on the size of one read; the last entry may exceed it. An iterator keeps only the entries of its last read
+ * in memory.
+ */
 const maxReadBytes = KiB(256)
 
 export interface LevelIteratorDeps {
@@ -69,7 +77,7 @@ export class LevelIterator implements EngineIterator {
   #index = -1
   #valid = false
   #readCount = 0
-  /** Entries of the last read up to the farthest one that the cursor has reached. */
+  /** Number of entries of the last read that the cursor has consumed (its high-water mark). */
   #usedCount = 0
   /** Number of entries in the first read after the next seek. */
   #firstReadCount: number
@@ -223,8 +231,8 @@ export class LevelIterator implements EngineIterator {
   }
 
   /**
-   * Returns the LevelDB iterator if it may be used for another seek. That saves creating a new one, but seeks on the
-   * event loop.
+   * Returns the LevelDB iterator if it may be reused for another seek. Reuse avoids creating an iterator, but the seek
+   * then blocks the event loop, so it is allowed only in `inline` mode.
    */
   #reusable(native: NativeIterator | undefined): NativeIterator | undefined {
     return this.#deps.reads === 'inline' ? native : undefined
@@ -233,8 +241,8 @@ export class LevelIterator implements EngineIterator {
   #restart(direction: Direction): void {
     this.#valid = false
     if (this.#entries.length > 0) {
-      // The caller abandoned the last read early and will probably do so again, for example to skip old versions of a
-      // key.
+      // The caller used only part of the last read and will probably do so again, for example to skip old versions of
+      // a key. Shrink the next read accordingly.
       this.#firstReadCount = Math.min(this.#expectedCount, Math.max(2 * this.#usedCount, firstReadCount))
     }
     this.#entries = []
@@ -273,7 +281,7 @@ export class LevelIterator implements EngineIterator {
     this.#usedCount = 1
     if (skipped !== undefined && entries.length > 0 && compareBytes(entries[0]![0], skipped) === 0) {
       entries.shift()
-      // The read may have returned only the skipped entry, because a read ends after a large one.
+      // The read may have returned only the skipped entry, if that entry alone exceeded `maxReadBytes`.
       if (entries.length === 0) return this.#read(native)
     }
     this.#valid = entries.length > 0

@@ -2,7 +2,7 @@ import { MiB } from '@stratakv/core'
 
 // LevelDB's compaction constants, from its db/dbformat.h and db/version_set.cc. None of them is configurable.
 
-/** One level of LevelDB. */
+/** File count and total size of one LSM level. */
 export interface LevelSize {
   readonly fileCount: number
   readonly bytes: number
@@ -17,10 +17,10 @@ const maxLevel0Files = 4
 const maxBytesForLevel = (level: number): number => MiB(10) * 10 ** (level - 1)
 
 /**
- * Estimates the pending compaction bytes: how much LevelDB must write until no level exceeds its target. Level 0 is
- * merged with all of level 1. From a deeper level only the excess moves, and is merged with its share of the next
- * level. That share grows as the level shrinks, hence the logarithm. Moved data can push the next level over its target
- * too.
+ * Estimates the pending compaction bytes: how much LevelDB must write until no level exceeds its target size. Level 0
+ * is merged with all of level 1. For deeper levels, only the excess over the target is compacted, together with the
+ * overlapping part of the next level. The overlap per byte grows as the level shrinks, which gives the logarithmic
+ * term. Compacted data can push the next level over its target too.
  */
 export function estimatePendingBytes(levels: readonly LevelSize[]): number {
   const [level0, level1] = levels as [LevelSize, LevelSize]

@@ -24,7 +24,7 @@ const field = {
 export class LevelTables {
   /** For each level, file sizes in bytes by file number. */
   readonly #tables = Array.from({ length: levelCount }, () => new Map<number, number>())
-  /** Bytes of each level. */
+  /** Total file size of each level, in bytes. */
   readonly #bytes = this.#tables.map(() => 0)
 
   get sizes(): LevelSize[] {
@@ -77,7 +77,7 @@ export class LevelTables {
           break
         case field.newTable:
           this.#setBytes(record.varint(), record.varint(), record.varint())
-          // The first and the last key.
+          // Skip the smallest and the largest key.
           record.skip(record.varint())
           record.skip(record.varint())
           break

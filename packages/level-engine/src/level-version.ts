@@ -33,7 +33,10 @@ export class LevelVersion {
     this.#snapshot ??= this.#db.snapshot()
   }
 
-  /** Must be called before the database changes. Returns false if the version has no users; it must not be used again then. */
+  /**
+   * Must be called before the database changes. Takes the snapshot if the version has users. Otherwise returns false,
+   * and the version must not be used again.
+   */
   pin(): boolean {
     if (this.#refCount > 0) this.receiveSnapshot()
     return this.#refCount > 0

@@ -79,14 +79,14 @@ async function checkManifest(path: string): Promise<void> {
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code !== 'ENOENT') throw fromLevelError(path, 'open', thrown)
     const orphan = (await readdir(path)).find((name) => /^\d+\.(?:ldb|sst|log)$/.test(name))
-    if (orphan !== undefined) throw corruption(join(path, 'CURRENT'), `it is missing, but ${orphan} exists`, thrown)
+    if (orphan !== undefined) throw corruption(join(path, 'CURRENT'), `file is missing, but ${orphan} exists`, thrown)
     return
   }
   const name = /^(MANIFEST-\d+)\n$/.exec(current)?.[1]
   if (name === undefined)
     throw corruption(
       join(path, 'CURRENT'),
-      `it contains ${JSON.stringify(current.slice(0, 40))} instead of a MANIFEST name`,
+      `file contains ${JSON.stringify(current.slice(0, 40))} instead of a MANIFEST name`,
     )
   const manifest = join(path, name)
   await access(manifest).catch((cause: unknown) => {

@@ -3,7 +3,7 @@ import { type FileHandle, open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
 /**
- * Syncs LevelDB's WAL files where LevelDB does not.
+ * Syncs the WAL files that LevelDB leaves unsynced.
  *
  * LevelDB syncs only its current WAL, and only for a write with `sync`. When a memtable is full, it closes the WAL
  * *without* syncing it and starts a new one. Until the memtable is flushed, the old WAL holds the only copy of its
@@ -40,8 +40,8 @@ export class WriteAheadLog {
   }
 
   /**
-   * Must be called instead of {@link noteWrite} after a call that wrote several times, because the size then does not
-   * show whether all writes went to one WAL.
+   * Must be called instead of {@link onWrite} after an operation that issued several writes, because the file size then
+   * does not show whether all of them went to the same WAL.
    */
   noteManyWrites(): void {
     this.#switched = true

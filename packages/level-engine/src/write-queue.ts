@@ -18,8 +18,8 @@ export type LevelDatabase = ClassicLevel<Uint8Array, Uint8Array>
 const maxGroupChangeCount = 4096
 
 /**
- * A group accepts no more batches once it reaches this size, like LevelDB's own write groups. Larger writes would only
- * delay the sync.
+ * Maximum size of a write group, as for LevelDB's own write groups. The last batch added may exceed it. Larger groups
+ * would only delay the sync.
  */
 const maxGroupBytes = MiB(1)
 
@@ -69,7 +69,7 @@ export class WriteQueue {
   /** The last group in `#waiting`, if it can accept more batches. */
   #open: Group | undefined
   #running: Promise<void> | undefined
-  /** True if there were writes since all of them were last made durable. */
+  /** True if there are writes that have not been synced yet. */
   #unsynced = false
   #poison: StrataError | undefined
 
@@ -160,8 +160,8 @@ export class WriteQueue {
   }
 
   async #runDeletion(deletion: RangeDeletion): Promise<void> {
-    // LevelDB deletes the keys on another thread, in batches of 16 KiB of keys. That is eight times as fast as reading and deleting them
-    // from here.
+    // LevelDB deletes the keys on another thread, in batches of 16 KiB of keys. That is eight times as fast as
+    // scanning and deleting them in JavaScript.
     await this.#change('delete range', () => this.#deps.db.clear({ gte: deletion.start, lt: deletion.end }))
     this.#deps.log.noteManyWrites()
     if (deletion.sync) await this.#makeDurable(false)

@@ -1,30 +1,32 @@
 import { assert, compareBytes, emptyBytes } from '@stratakv/core'
 
 /**
- * Maximum entries per leaf and children per branch. 32 was fastest: 64 makes copies larger, and 16 makes the tree
- * deeper.
+ * Maximum entries per leaf and children per branch. 32 was fastest in benchmarks: 64 makes node copies more expensive,
+ * and 16 makes the tree deeper.
  */
 const maxNodeSize = 32
 
 /**
- * A smaller node is merged with a sibling if both fit in one node. This is a quarter of the maximum, so that a split is
- * not soon followed by a merge.
+ * Size below which a node is merged with a sibling, if both fit in one node. It is a quarter of the maximum, so that a
+ * split is not soon followed by a merge.
  */
 const minNodeSize = maxNodeSize / 4
 
 /**
- * A node of the tree, leaf or branch. Both are one class, because JavaScript engines access the properties of a single class faster.
+ * A node of the tree, leaf or branch. Both are one class, because JavaScript engines access the properties of a single
+ * class faster.
  *
- * Invariants of a branch: for i > 0, `keys[i]` is greater than all keys below `children[i - 1]`, and not greater than any key below
- * `children[i]`. `keys[0]` is never compared. All leaves are equally deep. Only a root may be empty.
+ * Invariants of a branch: for i > 0, `keys[i]` is greater than all keys in the subtree `children[i - 1]`, and not
+ * greater than any key in the subtree `children[i]`. `keys[0]` is never compared. All leaves have the same depth. Only
+ * a root may be empty.
  */
 export class TreeNode {
   /**
-   * Number of `freeze` calls before this node was created. A frozen version may share the node if there have been more
-   * since.
+   * The tree's generation (its number of `freeze` calls) when this node was created. If the tree's generation is now
+   * higher, a frozen version may share the node.
    */
   readonly generation: number
-  /** Total length of all keys and values below this node. */
+  /** Total size of all keys and values in this subtree. */
   bytes: number
   readonly keys: Uint8Array[]
   /** Undefined in branches. */
@@ -86,7 +88,7 @@ function partition(keys: readonly Uint8Array[], low: number, key: Uint8Array, eq
   return low
 }
 
-/** The value of `key` in the tree below `root`. */
+/** Looks up `key` in the tree rooted at `root`. */
 export function findValue(root: TreeNode, key: Uint8Array): Uint8Array | undefined {
   let node = root
   while (node.children !== undefined) node = node.children[childIndex(node, key)]!
@@ -95,7 +97,10 @@ export function findValue(root: TreeNode, key: Uint8Array): Uint8Array | undefin
   return found !== undefined && compareBytes(found, key) === 0 ? node.values![index] : undefined
 }
 
-/** Total length of all entries whose keys are less than `key`. Takes O(log n), because each node has its total. */
+/**
+ * Total size of all entries whose keys are less than `key`. Runs in O(log n), because each node stores the size of its
+ * subtree.
+ */
 export function bytesBefore(root: TreeNode, key: Uint8Array): number {
   let node = root
   let bytes = 0
@@ -110,16 +115,17 @@ export function bytesBefore(root: TreeNode, key: Uint8Array): number {
 }
 
 /**
- * An ordered map from byte strings to byte strings, as a B+tree. Nodes are changed in place, unless a frozen version may share them: those
- * are copied first. So `freeze` costs nothing, and after it the first write to each node copies that node.
+ * An ordered map from byte strings to byte strings, implemented as a copy-on-write B+tree. Nodes are modified in place,
+ * except that a node which a frozen version may share is copied first. So `freeze` is O(1), and the first write to each
+ * node afterwards copies that node.
  *
- * Keys and values must not change after they were put in.
+ * Keys and values must not be modified after insertion.
  */
 export class CopyOnWriteTree {
   #generation = 0
   #root = new TreeNode(0, 0, [], [], undefined)
 
-  /** Root of the tree, for reads before the next change. */
+  /** The current root. Valid only until the next modification; use `freeze` for a stable version. */
   get root(): TreeNode {
     return this.#root
   }
@@ -291,8 +297,8 @@ export class CopyOnWriteTree {
     const source = children[left + 1]!
     const offset = target.keys.length
     target.keys.push(...source.keys)
-    // The first key of a branch is never compared, so it may be out of date. In the merged node it is compared, so it
-    // is replaced.
+    // The first key of a branch is never compared, so it may be stale. In the merged node it is no longer first, so
+    // replace it with the parent's separator key.
     if (source.children !== undefined) target.keys[offset] = branch.keys[left + 1]!
     target.values?.push(...source.values!)
     target.children?.push(...source.children!)

@@ -26,11 +26,13 @@ export class DiskFile {
   /** The unsynced changes, oldest first. Applying them to `#durable` yields `#live`. */
   readonly #pending: ContentChange[] = []
   #pendingBytes = 0
-  /** Number of all changes so far, synced or not. */
+  /** Total number of changes so far, synced or not. */
   #changeCount = 0
   /** Pages below this index are preallocated: they count as used even if they were never written. */
   #reservedPages = 0
-  /** Pages that count against the disk's capacity: the reserved ones, and those after them that were written. */
+  /**
+   * Number of pages that count against the disk's capacity: the preallocated pages, plus the written pages beyond them.
+   */
   #usedPages = 0
   /** Number of hard links and open handles. */
   #refCount = 0
@@ -107,8 +109,8 @@ export class DiskFile {
   }
 
   /**
-   * Makes the first `changeSeq` changes durable; with `data`, without the resizes that follow the last write among
-   * them.
+   * Makes the first `changeSeq` changes durable. In `data` mode (like fdatasync), resizes after the last of those
+   * writes stay unsynced.
    */
   makeDurable(changeSeq: number, what: 'data' | 'all'): void {
     let count = changeSeq - (this.#changeCount - this.#pending.length)
@@ -117,8 +119,8 @@ export class DiskFile {
   }
 
   /**
-   * A possible state of the file after a power failure now, for a new disk with the given meter. Preallocated pages are
-   * not kept.
+   * Returns one possible state of the file after a power failure at this point. `usage` belongs to the new disk.
+   * Preallocated pages are not kept.
    */
   afterPowerCut(random: Random, meter: DiskMeter): DiskFile {
     const content = this.#durable.clone()

@@ -30,11 +30,11 @@ export interface Slot {
 
 /**
  * An atomic change to one or two directory entries. It can survive a crash only if all earlier changes that it depends
- * on do, such as changes to the same name. A change depends on every earlier change whose `touches` intersects its
- * `needs`.
+ * on do, such as changes to the same name. A change depends on every earlier change whose `writeSet` intersects its
+ * `dependencies`.
  */
 interface NameChange {
-  /** Number of changes on this disk before this one. */
+  /** Sequence number of the change on this disk, starting at 0. */
   readonly seq: number
   readonly slots: readonly Slot[]
   readonly touches: ReadonlySet<string>
@@ -60,7 +60,7 @@ export class DiskNamespace {
     return new DiskDirectory(this.#directoryCount++)
   }
 
-  /** Number of changes so far. Pass it to {@link makeDurable} to make only these durable. */
+  /** Number of changes so far. Pass it to {@link makeDurable} to persist only the changes made up to this point. */
   get changeSeq(): number {
     return this.#changeCount
   }
@@ -87,9 +87,9 @@ export class DiskNamespace {
    */
   move(from: Slot, to: Slot, newDirectories: readonly DiskDirectory[]): void {
     const needs = [slotKey(from), slotKey(to)]
-    // The move depends on the names of these directories: if one of them were lost, the node would have neither its
-    // old nor its new name. This also keeps two directories from containing each other, when one is moved out of the
-    // other and then the other into it.
+    // The move depends on the changes that linked these directories: if one of them were lost, the node would have
+    // neither its old nor its new name. This also prevents a cycle after a crash, when directory A is moved out of B
+    // and then B into A.
     for (const directory of newDirectories) needs.push(nameKey(directory))
     const replaced = to.directory.entries.get(to.name)
     if (replaced?.kind === 'directory') needs.push(insideKey(replaced))
@@ -115,8 +115,8 @@ export class DiskNamespace {
   }
 
   /**
-   * The entries that each directory might have after a power failure now. Directories that are not in the result have
-   * their durable entries.
+   * Returns one possible set of entries for each directory after a power failure at this point. Directories that are
+   * missing from the result keep their durable entries.
    */
   afterPowerCut(random: Random): Map<DiskDirectory, Map<string, DiskNode>> {
     const survivors = new Map<DiskDirectory, Map<string, DiskNode>>()

@@ -12,7 +12,7 @@ export function createMemoryClusterRecords(): ClusterRecords {
     },
     async replace(name, known, text) {
       checkArgument('name', name, is.string)
-      checkArgument('known', known, is.anyNumber)
+      checkArgument('expectedRevision', known, is.anyNumber)
       if (text !== undefined) checkArgument('text', text, is.string)
       if ((records.get(name)?.revision ?? 0) !== known) return false
       revision++

@@ -59,9 +59,9 @@ export interface SyncCounts {
 export interface MemoryDisk extends FileSystem {
   readonly syncs: SyncCounts
   /**
-   * Returns a new disk in a state that a power failure could leave now. Synced data is preserved. Each unsynced write
-   * is independently kept, lost, or torn at 512-byte sectors. Each unsynced directory change is kept or lost; a rename
-   * is atomic. The new disk has no locks. This disk and its open files are unaffected.
+   * Returns a new disk in one of the states that a power failure at this point could produce. Synced data is preserved.
+   * Each unsynced write is independently kept, lost, or torn at 512-byte sectors. Each unsynced directory change is
+   * kept or lost; a rename is atomic. The new disk has no locks. This disk and its open files are unaffected.
    */
   clonePowerCut(random?: Random): MemoryDisk
   /**

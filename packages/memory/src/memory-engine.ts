@@ -35,7 +35,7 @@ export function createMemoryEngine(): KvEngine {
 
 /**
  * Tracks whether an engine, snapshot or iterator is closed, directly or through its `parent`, so that an engine need
- * not keep a list of its children.
+ * not keep a list of its children. `name` is used in the ClosedError.
  */
 interface Lifetime {
   ended: boolean

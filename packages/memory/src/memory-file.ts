@@ -2,7 +2,7 @@ import { assert, ClosedError, checkArgument, checkBytes, concatBytes, type File,
 import type { DiskFile } from './disk-file.ts'
 import type { DiskMeter } from './disk-meter.ts'
 
-/** The disk's interface for an open file. */
+/** The part of the disk that an open file uses. */
 export interface FileHost {
   readonly meter: DiskMeter
   /** Counts a sync and notifies the listeners before and after `persist`, which makes the changes durable. */
@@ -99,8 +99,8 @@ export class MemoryFile implements File {
   }
 
   /**
-   * Every call starts with this. It validates synchronously, and the caller's `await` then waits one microtask.
-   * `change` names a mutating operation.
+   * Prologue of every call. Validates synchronously; the caller's `await` then yields for one microtask.
+   * `writeOperation` is the name of the operation if it modifies the file.
    */
   async #begin(change?: string): Promise<void> {
     if (this.#closed) throw new ClosedError(`file ${this.path}`)

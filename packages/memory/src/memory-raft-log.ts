@@ -27,7 +27,7 @@ import {
 interface RegionLog {
   readonly firstIndex: LogIndex
   readonly entries: readonly Uint8Array[]
-  /** Values by their keys in hex. */
+  /** Values indexed by hex-encoded key. */
   readonly values: ReadonlyMap<string, RaftLogValue>
 }
 
@@ -162,7 +162,7 @@ class MemoryRaftLog implements RaftLogEngine {
   }
 
   async close(): Promise<void> {
-    // Earlier writes have taken effect already. This lets their promises resolve before that of `close`.
+    // Earlier writes have already taken effect. Yield so that their promises resolve before `close` does.
     await undefined
     this.#closed = true
     this.#regions = new Map()

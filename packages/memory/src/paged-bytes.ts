@@ -1,21 +1,24 @@
-/** Size of a page, a multiple of the disk's sectors. */
+/** Page size, a multiple of the sector size. */
 export const pageBytes = 4096
 
 /**
- * A byte string that is stored in pages. Pages that were never written take no memory and read as zeros. Two byte strings can share a page
- * until one of them writes to it. Invariant: in the last page, the bytes after `sizeBytes` are zero.
+ * A sparse byte array, stored in pages. Pages that were never written take no memory and read as zeros. Pages are
+ * shared between instances with copy-on-write. Invariant: in the last page, the bytes after `sizeBytes` are zero.
  */
 export class PagedBytes {
   #sizeBytes = 0
   readonly #pages = new Map<number, Uint8Array>()
-  /** Pages that another byte string may have too. They are copied before they are written to. */
+  /** Indexes of pages that may be shared with another instance. They are copied before they are modified. */
   readonly #shared = new Set<number>()
 
   get sizeBytes(): number {
     return this.#sizeBytes
   }
 
-  /** Copies bytes from `offset` on into `target`, until it is full or the bytes end. Returns how many were copied. */
+  /**
+   * Copies bytes starting at `offset` into `target`, until `target` is full or the end is reached. Returns the number
+   * of bytes copied.
+   */
   read(target: Uint8Array, offset: number): number {
     const length = Math.max(0, Math.min(target.length, this.#sizeBytes - offset))
     let done = 0
@@ -31,7 +34,7 @@ export class PagedBytes {
     return length
   }
 
-  /** Copies `data` to `offset`, and grows if needed. */
+  /** Writes `data` at `offset`, extending the size if needed. */
   write(data: Uint8Array, offset: number): void {
     let done = 0
     while (done < data.length) {
@@ -56,7 +59,10 @@ export class PagedBytes {
     this.#sizeBytes = sizeBytes
   }
 
-  /** Shares page `index` of `source` instead of its own, without a copy. The caller must set the right size. */
+  /**
+   * Replaces page `index` with a shared reference to the same page of `source`. Does not update `sizeBytes`; the caller
+   * must.
+   */
   sharePage(source: PagedBytes, index: number): void {
     const page = source.#pages.get(index)
     if (page === undefined) {
@@ -75,7 +81,7 @@ export class PagedBytes {
     return copy
   }
 
-  /** How many of the pages in `[start, end)` take memory. */
+  /** Returns the number of allocated pages with indexes in `[start, end)`. */
   pagesHeld(start: number, end: number): number {
     // Iterate over the range or over all pages, whichever is shorter.
     let count = 0
@@ -102,7 +108,7 @@ export class PagedBytes {
   }
 }
 
-/** Number of pages for `sizeBytes`. */
+/** Number of pages needed to hold `sizeBytes`. */
 export function pageCount(sizeBytes: number): number {
   return Math.ceil(sizeBytes / pageBytes)
 }

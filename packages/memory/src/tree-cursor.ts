@@ -7,7 +7,10 @@ import { childIndex, lowerBound, type TreeNode } from './copy-on-write-tree.ts'
  */
 export class TreeCursor {
   readonly #root: TreeNode
-  /** The branches from the root to the leaf's parent. `#slots` has the index of the child that was taken in each of them. */
+  /**
+   * The path of branches from the root to the leaf's parent. `#slots` holds the index of the child followed at each
+   * branch.
+   */
   readonly #branches: TreeNode[] = []
   readonly #slots: number[] = []
   #leaf: TreeNode

@@ -35,7 +35,7 @@ const keys = Array.from({ length: keyCount }, (_, index) =>
 )
 const newest: ReadView = { readTs: physical + 1000n, isolation: 'si' }
 
-/** Best of three: this machine is shared. */
+/** Reports the best of three runs, to reduce noise from other processes. */
 async function report(name: string, count: number, run: () => unknown): Promise<void> {
   let best = 0
   for (let round = 0; round < 3; round++) {

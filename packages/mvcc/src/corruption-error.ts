@@ -1,6 +1,6 @@
 import { StrataError, toHex } from '@stratakv/core'
 
-/** What the corrupted bytes should have been. */
+/** The type of data that failed to decode. */
 export type RecordKind = 'key' | 'lock record' | 'write record'
 
 /**

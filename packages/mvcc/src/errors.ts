@@ -1,7 +1,10 @@
 import { is, StrataError, type Timestamp, type WaitForEdge } from '@stratakv/core'
 import type { LockInfo } from './lock-info.ts'
 
-/** Formats bytes as TiKV's error texts do. TiDB finds the key in the text of `TxnLockNotFound` by these brackets. */
+/**
+ * Formats bytes as `[1, 2, 3]`, like TiKV's error messages. TiDB relies on the brackets to extract the key from a
+ * `TxnLockNotFound` message.
+ */
 function list(bytes: Uint8Array): string {
   return `[${bytes.join(', ')}]`
 }
@@ -121,10 +124,7 @@ export class TxnNotFoundError extends MvccError {
   }
 }
 
-/**
- * The commit timestamp is below the smallest one that the lock allows, because a reader has raised that
- * limit. Protocol: `commit_ts_expired`.
- */
+/** The commit timestamp is below the lock's `minCommitTs`, which a reader has pushed. Protocol: `commit_ts_expired`. */
 export class CommitTsExpiredError extends MvccError {
   readonly code = 'MVCC_COMMIT_TS_EXPIRED'
   readonly variant = 'CommitTsExpired'
@@ -165,7 +165,7 @@ export class CommitTsTooLargeError extends MvccError {
 /** Whether the client expects the key to exist before the mutation; `none`: no assertion. */
 export type MutationAssertion = 'none' | 'exist' | 'not-exist'
 
-/** The client was wrong about the key's existence. Protocol: `assertion_failed`. */
+/** The client's assertion about the key's existence does not hold. Protocol: `assertion_failed`. */
 export class AssertionFailedError extends MvccError {
   readonly code = 'MVCC_ASSERTION_FAILED'
   readonly variant = 'AssertionFailed'
@@ -231,7 +231,7 @@ export class DeadlockError extends MvccError {
   readonly lockTs: Timestamp
   /** The key that the transaction tried to lock. */
   readonly key: Uint8Array
-  /** Hash of a key that the transaction has locked, and that another one in the cycle waits for. */
+  /** Hash of a key that this transaction has locked and that another transaction in the cycle is waiting for. */
   readonly heldKeyHash: bigint
   /** The wait chain. It starts with the holder of the lock on `key` and ends with this transaction's wait for it. */
   readonly chain: readonly WaitForEdge[]

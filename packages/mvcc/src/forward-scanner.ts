@@ -25,7 +25,8 @@ export class ForwardScanner extends Scanner {
     const key = this.leaving
     if (key === undefined || !this.writes.valid || !isVersionOf(this.writes.key, key)) return undefined
     this.leaving = undefined
-    // One step is enough to leave most keys, so the slower generator runs only for the others.
+    // For most keys a single `next` reaches the following key, so the slower generator runs only if there are more
+    // versions.
     return chain(this.writes.next(), (valid) =>
       valid && isVersionOf(this.writes.key, key) ? runSteps(leaveForward(this.writes, key)) : undefined,
     )

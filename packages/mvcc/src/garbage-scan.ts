@@ -35,9 +35,9 @@ export interface VersionsToScan {
 const writeRecords: VersionsToScan = { cf: 'write', isLive: (record) => decodeWrite(record).kind === 'put' }
 
 export interface GarbagePage {
-  /** Encoded keys on which `gcKey` has something to remove, in key order. */
+  /** Encoded keys that have obsolete versions for `gcKey` to remove, in key order. */
   readonly keys: readonly Uint8Array[]
-  /** Encoded key where the next page starts; `undefined`: this was the last one. */
+  /** Encoded key at which the next page starts; `undefined` on the last page. */
   readonly next: Uint8Array | undefined
 }
 

@@ -1,12 +1,13 @@
 /**
- * The rules of TiKV's transactions (Percolator): which version of a key a reader sees, and which records a
- * prewrite, a commit or a rollback adds and removes. Records are stored byte for byte as in TiKV 6.1.
+ * TiKV's transaction model (Percolator): which version of a key a reader sees, and which records a prewrite, a commit
+ * or a rollback adds and removes. The record format is byte-compatible with TiKV 6.1.
  *
- * The functions read a snapshot of any `EngineReader` and return values or a list of changes. They take no
- * latches, write nothing to the engine, and know nothing of regions, clocks or wire formats.
+ * The functions read a snapshot of any `EngineReader` and return values or a list of changes. They acquire no latches,
+ * write nothing to the engine, and do not depend on regions, clocks or wire formats.
  *
  * Reads return a promise only if the engine does. Transaction actions such as {@link prewriteKey} are generators of
- * type {@link Steps}: run them with {@link withReader} or {@link runSteps}, or `yield*` them inside other steps.
+ * type {@link Steps}: run them with {@link withReader} or {@link runSteps}, or `yield*` them inside another such
+ * generator.
  *
  * @packageDocumentation
  */

@@ -25,7 +25,9 @@ export interface ReadView {
   readonly committedLocks?: ReadonlySet<Timestamp>
 }
 
-/** What a read does about a lock: ignore it, return the lock's own value (`read-through`), or fail with the error. */
+/**
+ * How a read handles a lock: ignore it, return the value in the lock (`read-through`), or fail with the given error.
+ */
 export type LockCheckResult = 'ignore' | 'read-through' | KeyIsLockedError | WriteConflictError
 
 /** Run-time check for arguments of type {@link IsolationLevel}. */
@@ -37,7 +39,10 @@ export const readViewCheck = is.having<ReadView>({
   committedLocks: is.optional(is.iterable),
 })
 
-/** Decides what a read does about the lock on `key` (encoded). Follows `check_ts_conflict` in TiKV's `components/txn_types/src/lock.rs`. */
+/**
+ * Checks a read against the lock on `key` (encoded). Follows `check_ts_conflict` in TiKV's
+ * `components/txn_types/src/lock.rs`.
+ */
 export function checkLockConflict(key: Uint8Array, lock: Lock, view: ReadView): LockCheckResult {
   checkBytes('key', key)
   checkArgument('lock', lock, is.anyObject)
@@ -66,7 +71,8 @@ export function checkMemoryLockConflict(key: Uint8Array, lock: Lock, view: ReadV
 
 function blocksSnapshot(key: Uint8Array, lock: Lock, readTs: Timestamp): boolean {
   if (lock.startTs > readTs || lock.minCommitTs > readTs) return false
-  // A read of the newest version, on the primary key: while the primary is locked, its transaction is not committed, so the version
-  // below the lock is the newest. Async commit is different: such a transaction can be committed while its primary is still locked.
+  // A read of the latest version may ignore a lock on the primary key: while the primary is locked, its transaction is
+  // not committed. This does not hold for async commit, where a transaction can be committed while its primary is
+  // still locked.
   return !(readTs === maxTimestamp && !lock.useAsyncCommit && isEncodedFrom(key, lock.primary))
 }

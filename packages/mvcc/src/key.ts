@@ -86,7 +86,10 @@ export function versionsEnd(key: Uint8Array): Uint8Array {
   return end
 }
 
-/** True when the timestamp of `versionedKey` is at or below the one in `suffix`: eight bytes as {@link appendTs} writes them. */
+/**
+ * True if the timestamp of `versionedKey` is at or below the timestamp in `suffix`, which is encoded as by
+ * {@link appendTs}.
+ */
 export function isAtOrBelow(versionedKey: Uint8Array, suffix: Uint8Array): boolean {
   const offset = versionedKey.length - timestampBytes
   for (let index = 0; index < timestampBytes; index++) {

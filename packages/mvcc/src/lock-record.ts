@@ -8,7 +8,7 @@ export type LockKind = 'put' | 'delete' | 'lock' | 'pessimistic'
 /** Maximum length of a value that is stored in the lock, and later in the write record, instead of the default column family. */
 export const maxShortValueBytes = 255
 
-/** A lock on one key. Every field is always present, so that all locks have one shape. */
+/** A lock on one key. Every field is always present, so that all locks share one V8 hidden class. */
 export interface Lock {
   readonly kind: LockKind
   /** Raw key whose lock decides whether the transaction is committed. */
@@ -69,7 +69,7 @@ export function createLock(
   }
 }
 
-/** Converts a pessimistic lock that is kept in memory only. */
+/** Converts an in-memory pessimistic lock to a `Lock`. */
 export function lockFromMemory(lock: MemoryLock): Lock {
   checkArgument('lock', lock, is.anyObject)
   return createLock({
@@ -87,7 +87,7 @@ export function isPessimisticTxn(lock: Lock): boolean {
   return lock.forUpdateTs !== 0n
 }
 
-// The bytes on disk; FORMAT.md has the grammar. Never renumber.
+// On-disk type and tag bytes (see FORMAT.md). These values must never change.
 const kindBytes: Readonly<Record<LockKind, number>> = { put: 0x50, delete: 0x44, lock: 0x4c, pessimistic: 0x53 }
 const shortValueTag = 0x76
 const forUpdateTsTag = 0x66
@@ -207,7 +207,7 @@ export function decodeLock(record: Uint8Array): Lock {
       case asyncCommitTag: {
         useAsyncCommit = true
         secondaries = []
-        // A wrong count does no harm: each iteration reads at least one byte, or throws at the end of the record.
+        // A corrupt count is safe: each iteration consumes at least one byte, or throws at the end of the record.
         for (let count = reader.varintNumber(); count > 0; count--) secondaries.push(reader.compactBytes())
         break
       }

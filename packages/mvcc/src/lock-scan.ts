@@ -33,7 +33,7 @@ export interface LockedKey {
 
 export interface LockScanPage {
   readonly locks: readonly LockedKey[]
-  /** True when the scan stopped at its limit. There may still be no further lock that matches. */
+  /** True if the scan stopped at its limit. This does not guarantee that another matching lock exists. */
   readonly hasMore: boolean
 }
 
@@ -47,9 +47,9 @@ const lockScanCheck = is.having<LockScan>({
 const memoryLocksCheck = is.implementing('MemoryLocks', 'get', 'scan')
 
 /**
- * Finds locks, in key order: those on disk, and with `memoryLocks` also those that are in memory only. In-memory locks
- * are read as they are during the scan. So a lock that is prewritten meanwhile may be missing, as if it had been taken
- * after the scan.
+ * Scans locks in key order: the persisted locks and, if `memoryLocks` is given, the in-memory pessimistic locks.
+ * In-memory locks are not part of the snapshot, so a lock that is prewritten during the scan may be missed, as if it
+ * had been acquired after the scan.
  * @throws MvccCorruptionError, and errors from `memoryLocks`
  */
 export function scanLocks(source: EngineReader, scan: LockScan, memoryLocks?: MemoryLocks): MaybePromise<LockScanPage> {
@@ -59,7 +59,7 @@ export function scanLocks(source: EngineReader, scan: LockScan, memoryLocks?: Me
   return runSteps(lockScanSteps(source, scan, memoryLocks))
 }
 
-/** Same as {@link scanLocks}, for use inside steps. */
+/** Generator form of {@link scanLocks}, for use with `yield*`. */
 export function* lockScanSteps(source: EngineReader, scan: LockScan, memoryLocks?: MemoryLocks): Steps<LockScanPage> {
   checkArgument('source', source, is.engineReader)
   checkArgument('scan', scan, lockScanCheck)

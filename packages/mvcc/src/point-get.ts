@@ -46,7 +46,9 @@ function* readLocked(
   return lock.kind === 'delete' ? undefined : yield* wait(loadValue(source, key, lock))
 }
 
-/** The cursor is bounded to the key, so an engine that reads ahead stops at the key's end. */
+/**
+ * Reads the newest visible version. The cursor is bounded to the key's versions, which limits the engine's readahead.
+ */
 function readNewest(source: EngineReader, key: Uint8Array, view: ReadView): MaybePromise<Uint8Array | undefined> {
   const cursor = source.iterate('write', {
     lowerBound: key,
@@ -66,7 +68,7 @@ function readNewest(source: EngineReader, key: Uint8Array, view: ReadView): Mayb
   return result
 }
 
-/** Level `rc-check-ts` must also see versions newer than the read timestamp; the others start at it. */
+/** The timestamp to seek to: the read timestamp, except for `rc-check-ts`, which must also see newer versions. */
 function startTimestamp(view: ReadView): bigint {
   return view.isolation === 'rc-check-ts' ? maxTimestamp : view.readTs
 }

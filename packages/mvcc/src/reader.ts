@@ -35,7 +35,10 @@ export type CommitRecord =
 
 export interface OverlappedWrite {
   readonly write: Write
-  /** Fence for a merged record: commit timestamp of the next newer put or delete, 0 without one. See {@link Write.gcFence}. */
+  /**
+   * GC fence for the merged record: the commit timestamp of the next newer put or delete, or 0 if there is none. See
+   * {@link Write.gcFence}.
+   */
   readonly gcFence: Timestamp
 }
 
@@ -77,7 +80,7 @@ export class MvccReader {
     return chain(seekVersion(cursor, key, timestamp), () => versionAt(cursor, key))
   }
 
-  /** The next older record of `key`. The call before must have been `seekWrite` or `nextWrite` for the same key. */
+  /** The next older record of `key`. The previous call must have been `seekWrite` or `nextWrite` for the same key. */
   nextWrite(key: Uint8Array): MaybePromise<VersionedWrite | undefined> {
     checkBytes('key', key)
     const cursor = this.writes()
@@ -86,7 +89,8 @@ export class MvccReader {
   }
 
   /**
-   * The put or delete that a read at `timestamp` would find if the key had no lock; `undefined` when there is none, or when it is fenced.
+   * The put or delete that a read at `timestamp` would find if the key had no lock; `undefined` when there is none, or
+   * when its GC fence invalidates it.
    */
   dataWrite(key: Uint8Array, timestamp: Timestamp): MaybePromise<VersionedWrite | undefined> {
     checkBytes('key', key)
@@ -94,7 +98,7 @@ export class MvccReader {
     return runSteps(this.dataWriteSteps(key, timestamp))
   }
 
-  /** Same as {@link dataWrite}, for use inside steps. */
+  /** Generator form of {@link dataWrite}, for use with `yield*`. */
   *dataWriteSteps(key: Uint8Array, timestamp: Timestamp): Steps<VersionedWrite | undefined> {
     checkBytes('key', key)
     checkArgument('timestamp', timestamp, is.bigint)
@@ -105,7 +109,8 @@ export class MvccReader {
   }
 
   /**
-   * The put or delete that decides whether the key exists now; `undefined` when there is none, or when it is fenced.
+   * The put or delete that decides whether the key exists now; `undefined` when there is none, or when its GC fence
+   * invalidates it.
    * @param newest the newest record of the key, of any kind
    */
   *newestDataSteps(key: Uint8Array, newest: VersionedWrite): Steps<VersionedWrite | undefined> {
@@ -130,7 +135,7 @@ export class MvccReader {
     return runSteps(this.commitRecordSteps(key, startTs))
   }
 
-  /** Same as {@link commitRecord}, for use inside steps. */
+  /** Generator form of {@link commitRecord}, for use with `yield*`. */
   *commitRecordSteps(key: Uint8Array, startTs: Timestamp): Steps<CommitRecord> {
     checkBytes('key', key)
     checkArgument('startTs', startTs, is.bigint)

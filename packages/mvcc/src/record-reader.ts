@@ -2,8 +2,8 @@ import { MvccCorruptionError, type RecordKind } from './corruption-error.ts'
 import { join, readUint64 } from './uint64.ts'
 
 /**
- * Reads the fields of one stored record in order. Every read checks its bounds first and throws
- * MvccCorruptionError beyond them. Byte strings are views into the record.
+ * Reads the fields of one stored record in order. A read past the end throws MvccCorruptionError. Byte strings are
+ * views into the record.
  */
 export class RecordReader {
   private readonly source: Uint8Array
@@ -42,7 +42,7 @@ export class RecordReader {
     return value
   }
 
-  /** LEB128 of at most 64 bits, gathered as three numbers of 28, 28 and 8 bits. */
+  /** Reads an LEB128 varint of at most 64 bits. It is accumulated in three numbers of 28, 28 and 8 bits. */
   varint(): bigint {
     let low = 0
     let middle = 0

@@ -9,12 +9,12 @@ export function varint64Bytes(value: bigint): number {
   return Math.max(1, Math.ceil(bits / 7))
 }
 
-/** Length of `value` as compact bytes: with its length in front. */
+/** Encoded length of `value` as compact bytes, including the length prefix. */
 export function compactBytesLength(value: Uint8Array): number {
   return varintBytes(value.length * 2) + value.length
 }
 
-/** Up to this length a loop copies faster than TypedArray.prototype.set. */
+/** Maximum length for which a byte-by-byte copy is faster than TypedArray.prototype.set. */
 const maxLoopedCopyBytes = 32
 
 /** Builds one record. Its exact length must be known beforehand, and each record needs a new writer. */
@@ -69,7 +69,7 @@ export class RecordWriter {
 
   /** Returns the record. It must have the length that the constructor was given. */
   finish(): Uint8Array {
-    assert(this.length === this.buffer.length, 'a record has the length computed for it')
+    assert(this.length === this.buffer.length, 'record length does not match the precomputed length')
     return this.buffer
   }
 }

@@ -35,8 +35,8 @@ export interface ScanLimits {
 const noValue = new Uint8Array(0)
 
 /**
- * Walks the lock and the write column family side by side. There is a subclass for each direction: it defines which of
- * two keys comes first, and how to find the visible version of a key.
+ * Iterates over the lock and write column families in step. The subclass for each direction defines the key order and
+ * how to find the visible version of a key.
  */
 export abstract class Scanner {
   protected readonly source: EngineReader
@@ -55,7 +55,7 @@ export abstract class Scanner {
     }
     const hint = options.expectedCount === undefined ? {} : { expectedCount: options.expectedCount }
     this.writes = source.iterate('write', { ...bounds, ...hint })
-    // Locks are rare: reading ahead among them would fetch what no scan needs.
+    // Locks are sparse, so readahead would fetch locks far beyond the keys that the scan reads.
     this.locks = options.isolation === 'rc' ? undefined : source.iterate('lock', { ...bounds, expectedCount: 1 })
   }
 
@@ -145,7 +145,10 @@ export abstract class Scanner {
   protected abstract currentKey(): Uint8Array | undefined
   /** Compares two encoded keys: negative when `left` comes first in scan order. */
   protected abstract compare(left: Uint8Array, right: Uint8Array): number
-  /** Finds the visible put of `key`. The write cursor must be at the first version of the key in scan order. Also does what `skip` does. */
+  /**
+   * Finds the visible put of `key`. The write cursor must be at the first version of the key in scan order. Also marks
+   * the key as done, like `skip`.
+   */
   protected abstract visible(key: Uint8Array): Steps<ValueHolder | undefined>
   /** Marks `key` as done, so that `settleWrites` moves past it. */
   protected abstract skip(key: Uint8Array): void

@@ -1,19 +1,22 @@
 import { isPromise, type MaybePromise } from '@stratakv/core'
 
 /**
- * A computation that may have to wait for the engine, written as a generator: it yields each promise and gets back its
- * value. When the engine returns values instead of promises, the steps run to completion synchronously, as fast as a
- * plain function. Use `chain` of core for a line or two; for branches and loops over many reads, steps are easier to
- * follow.
+ * A computation that may have to wait for the engine, written as a generator: it yields each promise and is resumed
+ * with its value. If the engine returns values instead of promises, the generator runs to completion synchronously, as
+ * fast as a plain function. For one or two reads, use `chain` from `@stratakv/core`; for branches and loops, a
+ * generator is easier to follow.
  */
 export type Steps<T> = Generator<Promise<unknown>, T, unknown>
 
-/** Inside steps: waits for `promise`. On hot paths, call it only when there is a promise. */
+/**
+ * The equivalent of `await promise` in a {@link Steps} generator. On hot paths, check `isPromise` first to avoid
+ * creating a generator.
+ */
 export function* settle<T>(promise: Promise<T>): Steps<T> {
   return (yield promise) as T
 }
 
-/** Inside steps: returns `value`, after waiting for it if it is a promise. */
+/** The equivalent of `await value` in a {@link Steps} generator. Suspends only if `value` is a promise. */
 export function* wait<T>(value: MaybePromise<T>): Steps<T> {
   return isPromise(value) ? ((yield value) as T) : value
 }
@@ -34,8 +37,8 @@ async function finish<T>(steps: Steps<T>, first: Promise<unknown>): Promise<T> {
     try {
       result = steps.next(await pending)
     } catch (error) {
-      // If the promise was rejected, the steps get its error and may handle it. If the steps themselves
-      // threw, they have ended, and `throw` only throws the same error again.
+      // If the promise was rejected, the generator receives the error and may handle it. If the generator itself
+      // threw, it has finished, and `throw` rethrows the same error.
       result = steps.throw(error)
     }
     if (result.done) return result.value

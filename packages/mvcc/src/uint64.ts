@@ -1,6 +1,6 @@
 /**
- * Converts between a bigint and its bytes or halves. Shifts and masks on a bigint would allocate a new one at
- * each step. The view holds no data between two calls.
+ * Scratch buffer for converting between a bigint and its bytes or 32-bit halves. Shifts and masks on a bigint would
+ * allocate at each step. The buffer holds no state between calls.
  */
 const scratch = new DataView(new ArrayBuffer(8))
 

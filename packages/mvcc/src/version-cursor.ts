@@ -14,7 +14,10 @@ export function timestampSuffix(timestamp: Timestamp): Uint8Array {
   return appendTs(new Uint8Array(0), timestamp)
 }
 
-/** Moves the cursor from a version of `key` towards older ones, until the timestamp is at or below that of `suffix`, or the key ends. */
+/**
+ * Advances the cursor over the versions of `key` until it reaches a timestamp at or below the one in `suffix`, or
+ * another key.
+ */
 export function* descendTo(cursor: EngineIterator, key: Uint8Array, suffix: Uint8Array): Steps<void> {
   for (let step = 0; step < stepsBeforeSeek; step++) {
     if (!cursor.valid || !isVersionOf(cursor.key, key) || isAtOrBelow(cursor.key, suffix)) return
@@ -28,7 +31,7 @@ export function* descendTo(cursor: EngineIterator, key: Uint8Array, suffix: Uint
   if (isPromise(found)) yield* settle(found)
 }
 
-/** Moves the cursor from any version of `key` past the last one. */
+/** Advances the cursor past all remaining versions of `key`. */
 export function* leaveForward(cursor: EngineIterator, key: Uint8Array): Steps<void> {
   for (let step = 0; step < stepsBeforeSeek; step++) {
     if (!cursor.valid || !isVersionOf(cursor.key, key)) return
@@ -59,8 +62,8 @@ export function* decidingWrite(
 }
 
 /**
- * Returns the record at the cursor if it is a put of `key` without a fence. Most reads find such a record;
- * trying this before {@link visiblePut} saves them the cost of a generator.
+ * Fast path for {@link findVisiblePut}: returns the record at the cursor if it is a put of `key` without a GC fence.
+ * Most reads find such a record, which saves creating a generator.
  */
 export function plainPut(cursor: EngineIterator, key: Uint8Array): Write | undefined {
   if (!cursor.valid || !isVersionOf(cursor.key, key)) return undefined

@@ -16,9 +16,9 @@ export interface Write {
    */
   readonly hasOverlappedRollback: boolean
   /**
-   * Protects against a version that comes back after garbage collection: adding an overlapped rollback writes this record
-   * again, perhaps just after it was collected. The fence is the commit timestamp of the next newer put or delete at that
-   * time, or 0 if there was none. A read at or above the fence that gets as far as this record treats the key as absent.
+   * Protects against a version that is resurrected after GC: adding an overlapped rollback rewrites this record,
+   * possibly just after GC removed it. The fence is the commit timestamp of the next newer put or delete at that time,
+   * or 0 if there was none. A read at or above the fence that reaches this record treats the key as absent.
    */
   readonly gcFence: Timestamp | undefined
 }
@@ -80,7 +80,7 @@ export function isFenced(write: Write, readTs: Timestamp): boolean {
   return write.gcFence !== undefined && write.gcFence !== 0n && write.gcFence <= readTs
 }
 
-// The bytes on disk; FORMAT.md has the grammar. Never renumber.
+// On-disk type and tag bytes (see FORMAT.md). These values must never change.
 const kindBytes: Readonly<Record<WriteKind, number>> = { put: 0x50, delete: 0x44, lock: 0x4c, rollback: 0x52 }
 const shortValueTag = 0x76
 const overlappedRollbackTag = 0x52

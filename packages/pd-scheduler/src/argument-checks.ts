@@ -93,10 +93,10 @@ export const isStoreStats = is.having<StoreStats>({
   startTimestamp: optionalNumber,
 })
 
-/** An object with these properties and no others. */
+/** Creates a check for an object that has exactly the given properties. */
 export const isExactly = is.object<Record<string, unknown>>
 
-/** An object whose property `tag` selects its shape. */
+/** Creates a check for a tagged union: the property `tag` selects one of `shapes`. */
 function tagged(tag: string, shapes: Record<string, Record<string, Check>>): Check {
   const hasTag = is.having({ [tag]: is.oneOf(...Object.keys(shapes)) })
   return (value) =>

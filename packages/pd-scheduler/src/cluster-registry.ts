@@ -44,7 +44,7 @@ export interface ClusterRegistryDeps {
   readonly metadata: Metadata
   readonly values: PersistedValues
   readonly clock: Clock
-  /** Receives the first region, and is used to find empty stores. */
+  /** The region cache. Bootstrap adds the first region to it, and store removal reads peer counts from it. */
   readonly regions: RegionsInfo
   /** Returns the current config. */
   readonly placement: () => PlacementConfig
@@ -112,7 +112,8 @@ export class ClusterRegistry {
   }
 
   /**
-   * The cluster version follows the lowest store version. It never decreases here, because running stores rely on it.
+   * Registers or updates a store, and raises the cluster version to the lowest store version. The version is never
+   * lowered here, because running stores rely on it.
    */
   async putStore(store: StoreMeta): Promise<void> {
     this.checkBootstrapped()
@@ -154,7 +155,7 @@ export class ClusterRegistry {
     await this.tombstoneEmptyStores()
   }
 
-  /** Sets an offline store back to up. */
+  /** Changes the state of an offline store back to `up`. */
   async cancelStoreRemoval(id: StoreId): Promise<void> {
     this.checkBootstrapped()
     const { meta, isDestroyed } = this.liveStore(id)
@@ -195,7 +196,7 @@ export class ClusterRegistry {
     this.#version = version
   }
 
-  /** Atomically changes the settings of these stores. */
+  /** Atomically changes the settings of the given stores. */
   async configureStores(ids: readonly StoreId[], change: (old: StoreSettings) => StoreSettings): Promise<void> {
     this.checkBootstrapped()
     const changed = ids.map((id) => ({ id, settings: change(settingsOf(this.liveStore(id))) }))

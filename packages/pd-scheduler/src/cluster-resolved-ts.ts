@@ -1,7 +1,7 @@
 import type { StoreId, Timestamp } from '@stratakv/core'
 
 /**
- * The cluster's minimum resolved timestamp: the lowest one reported by any store. It never decreases.
+ * The cluster's minimum resolved timestamp: the lowest value reported by any store. It never decreases.
  *
  * It is not persisted. After a restart it is 0 (unknown) until all stores have reported again.
  */
@@ -15,7 +15,9 @@ export class ClusterResolvedTs {
   }
 
   /**
-   * @param leadingIds the stores that have a region leader. Other stores are ignored, because they accept no writes.
+   * Returns the minimum resolved timestamp.
+   * @param leaderStoreIds the stores that have a region leader. Other stores are ignored, because they accept no
+   * writes.
    */
   lowest(leadingIds: readonly StoreId[]): Timestamp {
     let lowest: Timestamp | undefined

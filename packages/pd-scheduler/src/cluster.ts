@@ -5,8 +5,8 @@ import { InvalidBootstrapError } from './errors.ts'
 export const defaultMaxPeerCount = 3
 
 /**
- * Unix seconds in the upper 32 bits and random lower bits, so that two clusters created in the same second differ.
- * Never 0, which clients treat as a failure.
+ * Creates a cluster id with Unix seconds in the upper 32 bits and random lower bits, so that two clusters created in
+ * the same second differ. Never returns 0, which clients treat as a failure.
  */
 export function createClusterId(unixMs: number, random: Random): ClusterId {
   const seconds = BigInt(Math.floor(unixMs / 1000)) & 0xffff_ffffn
@@ -14,8 +14,8 @@ export function createClusterId(unixMs: number, random: Random): ClusterId {
 }
 
 /**
- * 53 random bits, so that it can also serve as a Raft node id. Never 0: client-java rejects a leader whose member id is
- * 0.
+ * Creates a member id of 53 random bits, so that it can also serve as a Raft node id. Never returns 0: client-java
+ * rejects a leader whose member id is 0.
  */
 export function createMemberId(random: Random): bigint {
   return nonZero((BigInt(random.uint32() & 0x1f_ffff) << 32n) | BigInt(random.uint32()))

@@ -65,9 +65,9 @@ export class MetadataVersionError extends StrataError {
 }
 
 /**
- * An earlier write or sync of the metadata file failed, so it is unknown what reached the disk. A second fsync may
- * report success for pages that the first one lost. No further writes are acknowledged until PD restarts and rereads
- * the file.
+ * An earlier write or sync of the metadata file failed, so it is unknown what reached the disk. Retrying is unsafe,
+ * because a second fsync may report success for pages that the failed fsync dropped. No further writes are acknowledged
+ * until PD restarts and rereads the file.
  */
 export class MetadataPoisonedError extends StrataError {
   readonly code = 'PD_METADATA_POISONED'
@@ -81,7 +81,7 @@ export class MetadataPoisonedError extends StrataError {
 /** A request queue is full. The request had no effect and may be retried. */
 export class PdBusyError extends StrataError {
   readonly code = 'PD_BUSY'
-  /** E.g. `timestamp requests`. */
+  /** Describes the queued requests, such as `timestamp requests`. */
   readonly what: string
   readonly limit: number
   constructor(what: string, limit: number) {
@@ -125,7 +125,7 @@ export class InvalidVersionError extends StrataError {
   }
 }
 
-/** The cluster has no first store and region yet. */
+/** The cluster has not been bootstrapped yet. */
 export class NotBootstrappedError extends StrataError {
   readonly code = 'PD_NOT_BOOTSTRAPPED'
   constructor() {
@@ -133,7 +133,7 @@ export class NotBootstrappedError extends StrataError {
   }
 }
 
-/** The first store or region is invalid. Nothing was changed. */
+/** The store or region in a bootstrap request is invalid. Nothing was changed. */
 export class InvalidBootstrapError extends StrataError {
   readonly code = 'PD_INVALID_BOOTSTRAP'
   readonly reason: string
@@ -291,7 +291,7 @@ export class InvalidServiceError extends StrataError {
   }
 }
 
-/** No scheduler of this name is in use. */
+/** No scheduler with this name has been added. */
 export class SchedulerNotFoundError extends StrataError {
   readonly code = 'PD_SCHEDULER_NOT_FOUND'
   readonly scheduler: string

@@ -12,11 +12,14 @@ export interface EtcdKeyValue {
   /** Revision at which the key was created, and at which it last changed. */
   readonly createRevision: number
   readonly modRevision: number
-  /** Number of changes since the key was created; 1 after the first. */
+  /** Number of writes to the key since it was created, starting at 1. */
   readonly version: number
 }
 
-/** Keys `[key, rangeEnd)`. Empty `rangeEnd`: just `key`. A single zero byte: everything from `key` on. */
+/**
+ * The key range `[key, rangeEnd)`. An empty `rangeEnd` selects only `key`, and a single zero byte selects all keys from
+ * `key` onward.
+ */
 export interface EtcdRange {
   readonly key: Uint8Array
   readonly rangeEnd: Uint8Array
@@ -30,7 +33,7 @@ export interface EtcdRangeResponse {
 }
 
 export type EtcdOperation =
-  /** `limit` 0 = all. */
+  /** A `limit` of 0 means no limit. */
   | { readonly kind: 'range'; readonly range: EtcdRange; readonly limit: number }
   | { readonly kind: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
   | { readonly kind: 'delete'; readonly range: EtcdRange }
@@ -50,7 +53,7 @@ export interface EtcdComparison {
 }
 
 export interface EtcdTransaction {
-  /** All must hold for `success` to run; else `failure` runs. */
+  /** If all comparisons are true, `success` runs; otherwise `failure` runs. */
   readonly comparisons: readonly EtcdComparison[]
   readonly success: readonly EtcdOperation[]
   readonly failure: readonly EtcdOperation[]
@@ -71,7 +74,7 @@ export class EtcdKv {
   readonly #metadata: Metadata
   readonly #queue: SerialQueue
   readonly #entries = new Map<string, EtcdKeyValue>()
-  /** The keys in hex, in order. Rebuilt after a key was added or removed. */
+  /** Cache of the sorted, hex-encoded keys. Invalidated by writes. */
   #ordered: string[] | undefined
   #revision: number
 
@@ -94,7 +97,7 @@ export class EtcdKv {
     return this.#entries.get(toHex(key))?.value
   }
 
-  /** @param limit 0 = all */
+  /** @param limit maximum number of entries; 0 means no limit */
   range(range: EtcdRange, limit: number): EtcdRangeResponse {
     checkArgument('range', range, isEtcdRange)
     checkArgument('limit', limit, isFiniteNumber)
@@ -129,7 +132,7 @@ export class EtcdKv {
     return this.#queue.run(() => this.commitInQueue(transaction))
   }
 
-  /** Like {@link EtcdKv.transact}, for callers that already run in the queue. @internal */
+  /** Like {@link EtcdKv.transact}, for callers that are already running as a task of the serial queue. @internal */
   async commitInQueue(
     transaction: EtcdTransaction,
     extraChanges: readonly MetadataChange[] = [],

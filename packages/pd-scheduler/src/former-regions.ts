@@ -9,22 +9,22 @@ export interface RegionRoutes {
   byKey(key: Uint8Array): RegionState | undefined
   /** The region before the one that holds `key`. */
   previousByKey(key: Uint8Array): RegionState | undefined
-  /** Regions that overlap `[start, end)`. An empty `end` means no limit; a `limit` of 0 means all. */
+  /** Regions that overlap `[start, end)`. An empty `end` is unbounded, and a `limit` of 0 means no limit. */
   scan(start: Uint8Array, end: Uint8Array, limit: number): RegionState[]
 }
 
 /**
- * Routes keys in a hole of the region tree to the region that last covered them. After a split, the parts send their
- * heartbeats in any order, and the new part must first elect a leader. Until then, clients are sent to the previous
- * region, whose store knows the current regions and redirects them. With an empty response, the client would have to
- * back off and retry.
+ * Routes keys in a hole of the region tree to the region that last covered them. After a split, the resulting regions
+ * send their heartbeats in any order, and a new region must first elect a leader. Until then, clients are sent to the
+ * pre-split region, whose store knows the current regions and redirects them. With an empty response, the client would
+ * have to back off and retry.
  *
- * Only clients see these entries. Scheduling sees only reported regions.
+ * These fallback routes are used only for client requests. Scheduling sees only reported regions.
  */
 export class FormerRegions implements RegionRoutes {
   readonly #reported: RegionTree<RegionState>
   readonly #byId: ReadonlyMap<RegionId, RegionState>
-  /** The parts of former regions that are still uncovered. Invariant: none overlaps a reported region. */
+  /** The ranges of replaced regions that no reported region covers yet. Invariant: none overlaps a reported region. */
   readonly #uncovered = new RegionTree<RegionState>()
 
   constructor(reported: RegionTree<RegionState>, byId: ReadonlyMap<RegionId, RegionState>) {

@@ -25,7 +25,7 @@ import type { SerialQueue } from './serial-queue.ts'
 export interface ServiceSafePointRecord {
   readonly serviceId: string
   readonly safePoint: Timestamp
-  /** Unix seconds; {@link neverExpires} = never. */
+  /** Expiry time in Unix seconds, or {@link neverExpires}. */
   readonly expiresAt: bigint
 }
 
@@ -41,8 +41,8 @@ export interface GcState {
   /** No transaction may start below this timestamp. */
   readonly txnSafePoint: Timestamp
   /**
-   * Versions below this timestamp may have been dropped. Never above `txnSafePoint` if both are advanced through the GC
-   * state API.
+   * Versions below this timestamp may have been dropped. It does not exceed `txnSafePoint`, provided that both are
+   * advanced through the GC state API.
    */
   readonly gcSafePoint: Timestamp
   readonly barriers: readonly GcBarrier[]
@@ -61,7 +61,7 @@ export const gcWorkerServiceId = 'gc_worker'
 /** Key in etcd under which TiDB and TiKV clients look up the transaction safe point, as a decimal string. */
 export const savedSafePointKey: Uint8Array = encodeText('/tidb/store/gcworker/saved_safe_point')
 const externalKey = encodeText(externalGcRecord)
-/** Applications may derive a safe point from their own clock. */
+/** How far a safe point may be ahead of PD's clock. Applications may derive a safe point from their own clock. */
 const maxClockSkewMs = 3000
 /** Maximum number of service safe points and barriers combined. */
 const maxServices = 4096
@@ -74,7 +74,7 @@ export interface GcSafePointsDeps {
   readonly etcd: EtcdKv
   /** Must be the queue that `etcd` uses, because the transaction safe point is an etcd key. */
   readonly queue: SerialQueue
-  /** Unix ms, never behind an issued timestamp. */
+  /** Returns the current Unix time in ms, which is never less than the physical part of an issued timestamp. */
   unixMs(): number
 }
 
@@ -103,7 +103,7 @@ export class GcSafePoints {
     return this.#gcSafePoint
   }
 
-  /** 0 until it is first set. */
+  /** The transaction safe point, or 0 if it has never been set. */
   get txnSafePoint(): Timestamp {
     const bytes = this.#deps.etcd.get(savedSafePointKey)
     const text = bytes === undefined ? '' : new TextDecoder().decode(bytes)
@@ -134,14 +134,15 @@ export class GcSafePoints {
     this.#checkNotInFuture(requested)
     return this.#deps.queue.run(async () => {
       if (caller === builtInGcCaller && this.isExternal) return this.#gcSafePoint
-      // A request below the safe point counts too: that application wants more history than built-in GC keeps.
+      // Even a request below the current safe point switches to external GC, because that application needs more
+      // history than built-in GC keeps.
       if (caller !== builtInGcCaller && requested > 0n) await this.#saveExternal(true)
       if (requested > this.#gcSafePoint) await this.#saveGcSafePoint(requested)
       return this.#gcSafePoint
     })
   }
 
-  /** The service safe points that have not expired, by name. */
+  /** Returns the unexpired service safe points, sorted by service id. */
   services(): readonly ServiceSafePointRecord[] {
     const now = this.#unixSeconds()
     return [...this.#services.values()]
@@ -151,7 +152,7 @@ export class GcSafePoints {
 
   /**
    * Sets a service's safe point for `ttlSeconds`; 0 or less removes it. A safe point below the current minimum is
-   * ignored, because the versions that it needs may already be collected.
+   * ignored, because the versions that it needs may already be garbage-collected.
    * @returns the minimum service safe point after the call, and its remaining TTL
    * @throws InvalidServiceError, PdLimitError
    */
@@ -190,8 +191,8 @@ export class GcSafePoints {
   }
 
   /**
-   * Safe points never decrease, and stores reject transactions below them. One in the future would make the cluster
-   * unusable until then.
+   * Rejects a safe point in the future. Safe points never decrease and stores reject transactions below them, so the
+   * cluster would be unusable until that time.
    */
   #checkNotInFuture(safePoint: Timestamp): void {
     const bound = composeTimestamp(this.#deps.unixMs() + maxClockSkewMs, 0)
@@ -220,7 +221,8 @@ export class GcSafePoints {
         newTxnSafePoint = timestamp
         blocker = `BarrierID: ${JSON.stringify(id)}, BarrierTS: ${timestamp}, TTL: ${ttlSeconds} s`
       }
-      // The older API may have set a barrier below the safe point. Such a barrier cannot move the safe point backward.
+      // The service safe point API may have set a barrier below the safe point. Such a barrier cannot move the safe
+      // point backward.
       if (newTxnSafePoint < oldTxnSafePoint) newTxnSafePoint = oldTxnSafePoint
       if (newTxnSafePoint > oldTxnSafePoint) {
         const put = { kind: 'put', key: savedSafePointKey, value: encodeDecimal(newTxnSafePoint) } as const
@@ -231,7 +233,7 @@ export class GcSafePoints {
   }
 
   /**
-   * The GC state API's form of `updateGcSafePoint`.
+   * Advances the GC safe point. This is the equivalent of `updateGcSafePoint` in the GC state API.
    * @throws InvalidSafePointError if `target` is below the current safe point or above the transaction safe point
    */
   async advanceGcSafePoint(target: Timestamp): Promise<{ oldGcSafePoint: Timestamp; newGcSafePoint: Timestamp }> {
@@ -354,7 +356,10 @@ function checkBarrierId(id: string): void {
   if (id === gcWorkerServiceId) throw new InvalidServiceError(id, 'the name is reserved for the GC worker')
 }
 
-/** The lowest safe point. Ties are broken by name, so that the result does not depend on the order of the calls. */
+/**
+ * Returns the minimum service safe point. Ties are broken by service id, so that the result does not depend on
+ * insertion order.
+ */
 function lowestOf(services: ReadonlyMap<string, ServiceSafePointRecord>): ServiceSafePointRecord | undefined {
   let lowest: ServiceSafePointRecord | undefined
   for (const service of services.values()) {

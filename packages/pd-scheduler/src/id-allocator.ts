@@ -1,7 +1,10 @@
 import { assert } from '@stratakv/core'
 import { InvalidCountError } from './errors.ts'
 
-/** Number of ids in a window. The disk is written once for each window, and a crash skips at most this many ids. */
+/**
+ * Number of ids in an allocation window (PD's `allocStep`). Each window costs one disk write, and a crash skips at most
+ * this many ids.
+ */
 const idWindowCount = 1000
 /** Maximum number of ids per call. */
 const maxIdCount = 1_000_000
@@ -18,8 +21,8 @@ export class IdAllocator {
   #saving: Promise<void> | undefined
 
   /**
-   * @param savedEnd the last id of the last window that was saved; 0 when none was
-   * @param saveEnd makes the end of a window durable
+   * @param savedEnd the last id of the persisted window, or 0 if no window has been persisted
+   * @param saveEnd persists the end of a new window
    */
   constructor(savedEnd: number, saveEnd: (end: number) => Promise<void>) {
     this.#next = savedEnd + 1

@@ -1,17 +1,18 @@
 import type { RegionRange } from '@stratakv/core'
 import type { RegionLabelRule } from './schedule/placement/region-label.ts'
 
-/** Keyspace ids are below 2^24: they take three bytes of each key. */
+/** Largest keyspace id. The id is encoded in three bytes of each key. */
 export const maxKeyspaceId = 0xff_ffff
 
 /** First byte of raw and of transactional keys in API V2. */
 const modes = { raw: 0x72, txn: 0x78 } as const
-/** The marker of a memcomparable group with four bytes of key and four of padding. */
+/** Marker byte of a memcomparable group that has four key bytes and four padding bytes. */
 const groupMarker = 0xfb
 
 /**
  * The label rule of a keyspace. Regions are split at label rule boundaries and never merged across them, so each region
- * is within one keyspace. PD 8 has the same rules, but only for one of the two ranges (pkg/keyspace/util.go).
+ * is within one keyspace. PD 8 has the same rules, but only for one of the keyspace's two ranges, raw and transactional
+ * (pkg/keyspace/util.go).
  */
 export function keyspaceLabelRule(id: number): RegionLabelRule {
   const label = { key: 'id', value: String(id), ttl: '', startedAtMs: 0, expiresAtMs: Number.POSITIVE_INFINITY }

@@ -3,7 +3,7 @@ import { isCount } from './persisted-values.ts'
 
 /**
  * Clients check the state when they connect, and use only enabled keyspaces. An archived keyspace is waiting for its
- * data to be deleted; a tombstone's data is gone.
+ * data to be deleted; the data of a tombstone keyspace has been deleted.
  */
 export type KeyspaceState = 'enabled' | 'disabled' | 'archived' | 'tombstone'
 

@@ -55,7 +55,7 @@ export interface KeyspacesDeps {
   readonly labels: RegionLabeler
   /** Unix ms. Used as the creation time of `DEFAULT`. */
   clusterCreatedAtMs(): number
-  /** Called when regions from this key on may have to be split. */
+  /** Called after keyspace boundaries were added: regions from `startKey` onward may have to be split. */
   onBoundariesAdded(startKey: Uint8Array): void
 }
 
@@ -81,7 +81,7 @@ export class Keyspaces {
   readonly #listeners = new Set<(changed: Keyspace) => void>()
   /** Cache sorted by id; reset on each change. */
   #sorted: readonly Keyspace[] | undefined
-  /** No lower id is free. */
+  /** Lower bound for the next free id. All smaller ids are in use. */
   #freeFrom = defaultId + 1
 
   /** @throws MetadataValueError */
@@ -93,7 +93,7 @@ export class Keyspaces {
     this.#idOfName.set(defaultName, defaultId)
   }
 
-  /** In the order of their ids. */
+  /** Returns all keyspaces, sorted by id. */
   all(): readonly Keyspace[] {
     this.#sorted ??= [this.#default(), ...this.#byId.values()]
       .filter((keyspace, at) => at === 0 || keyspace.id !== defaultId)
@@ -151,7 +151,8 @@ export class Keyspaces {
 
   /**
    * Allowed transitions: between enabled and disabled, and from disabled through archived to tombstone. Setting the
-   * current state is a no-op. A tombstone's region boundaries are released.
+   * current state is a no-op. When a keyspace becomes a tombstone, its label rule is removed, so that its regions can
+   * be merged.
    * @throws KeyspaceNotFoundError, KeyspaceStateError, DefaultKeyspaceError
    */
   async setState(id: number, state: KeyspaceState): Promise<Keyspace> {
@@ -221,12 +222,12 @@ export class Keyspaces {
   }
 
   async #addDefaultBoundaries(): Promise<void> {
-    // Only the first client has to wait for other changes.
+    // Fast path: once the boundaries exist, clients do not have to wait in the queue.
     if (this.#hasBoundaries(defaultId)) return
     await this.#deps.queue.run(() => this.#addBoundaries([defaultId], [], []))
   }
 
-  /** Adds the label rules of keyspaces that lack them. Must run in the queue. */
+  /** Adds the label rules of keyspaces that lack them. Must run as a task of the serial queue. */
   async #addBoundaries(
     ids: readonly number[],
     removed: readonly string[],
@@ -242,7 +243,7 @@ export class Keyspaces {
     return this.#deps.labels.get(keyspaceLabelRuleId(id)) !== undefined
   }
 
-  /** `DEFAULT` has a record only when its config was changed. */
+  /** `DEFAULT` has a record only if its config has been changed. */
   #default(): Keyspace {
     const saved = this.#byId.get(defaultId)
     if (saved !== undefined) return saved

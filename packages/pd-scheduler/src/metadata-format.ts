@@ -2,8 +2,8 @@ import { crc32 } from './crc32.ts'
 import { MetadataCorruptionError, MetadataVersionError } from './errors.ts'
 
 /**
- * Encodes and decodes the metadata file. The package's `FORMAT.md` has the grammar and a worked example. Numbers that
- * appear on disk must never change their meaning.
+ * Encodes and decodes the metadata file. The package's `FORMAT.md` has the grammar and a worked example. The constants
+ * that are written to disk must never be reassigned.
  */
 
 /** A put, or a delete if `value` is `undefined`. */
@@ -72,9 +72,9 @@ export function encodeRecord(sequence: bigint, changes: readonly MetadataChange[
 /** The content of a metadata file. */
 export interface RecoveredMetadata {
   readonly state: Map<string, Uint8Array>
-  /** Sequence of the last valid record; 0n when there is none. */
+  /** Sequence number of the last valid record; 0n when there is none. */
   readonly sequence: bigint
-  /** Length of the valid part. It is shorter than the file when a crash has torn the last record. */
+  /** Length of the valid prefix of the file. It is less than the file size if a crash has torn the last record. */
   readonly validBytes: number
   readonly snapshotBytes: number
 }
@@ -125,8 +125,8 @@ export function recoverMetadata(path: string, file: Uint8Array): RecoveredMetada
 }
 
 /**
- * The changes of a record that is not part of a file, such as an entry of a Raft log. Values are views of `record`.
- * @param source names where the record comes from, for errors
+ * Decodes a record that is not part of a file, such as an entry of a Raft log. Values are views of `record`.
+ * @param source describes the origin of the record in error messages
  * @throws MetadataCorruptionError
  */
 export function decodeRecord(source: string, record: Uint8Array): MetadataChange[] {
@@ -153,7 +153,9 @@ function decodeHeader(path: string, file: Uint8Array): number {
   return Number(view.getBigUint64(16, true))
 }
 
-/** End of the record at `at`, if it is valid and has this sequence. */
+/**
+ * Returns the end offset of the record at `at`, or `undefined` if the record is invalid or has another sequence number.
+ */
 function recordEnd(file: Uint8Array, at: number, sequence: bigint): number | undefined {
   if (file.length - at < recordHeaderBytes) return undefined
   const view = new DataView(file.buffer, file.byteOffset + at, recordHeaderBytes)
@@ -163,7 +165,10 @@ function recordEnd(file: Uint8Array, at: number, sequence: bigint): number | und
   return view.getUint32(0, true) === crc32(file.subarray(at + 4, end)) ? end : undefined
 }
 
-/** Position of a valid record with a later sequence, if there is one. This is fast, because few positions have a plausible sequence. */
+/**
+ * Returns the offset of the first valid record with a greater sequence number, if any. The scan is fast, because the
+ * checksum is computed only at the few offsets with a plausible sequence number.
+ */
 function findNextValidRecord(file: Uint8Array, from: number, sequence: bigint): number | undefined {
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   const maxPlausible = sequence + 1n + BigInt(Math.ceil((file.length - from) / recordHeaderBytes))

@@ -20,7 +20,7 @@ export interface PlacementDriverRecords {
   readonly stores: readonly StoreMeta[]
   readonly regions: readonly Region[]
   readonly gcSafePoint: Timestamp
-  /** Bytes of an incomplete record that a crash has left at the end. The next start removes them. */
+  /** Size of a torn record that a crash has left at the end of the file. It is truncated at the next startup. */
   readonly tornBytes: number
 }
 

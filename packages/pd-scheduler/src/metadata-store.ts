@@ -20,8 +20,8 @@ export interface MetadataStoreOptions {
   /** Directory of the file, which must exist. The caller holds the lock that keeps other processes out. */
   readonly directory: string
   /**
-   * The file is rewritten when its log part exceeds both this size and twice its snapshot part, so rewriting costs at
-   * most half as much as the writes in between.
+   * Log size that triggers a rewrite of the file. The log must also be more than twice the size of the snapshot, so
+   * that a rewrite costs at most half as much as the writes since the previous rewrite.
    */
   readonly rewriteAfterBytes: number
 }
@@ -40,7 +40,8 @@ interface WaitingCommit {
 
 /**
  * A small durable map in one file: a snapshot followed by a log of changes (`FORMAT.md`). All entries are also in
- * memory, and reads never touch the disk. Commits that arrive during a sync share the next one.
+ * memory, and reads never touch the disk. Commits that arrive during a sync are batched into the next sync (group
+ * commit).
  *
  * Invariant: each append is one record, and is synced before the next one begins. So after a crash only the last record
  * can be incomplete, and a commit is atomic.
@@ -74,7 +75,8 @@ export class MetadataStore implements Metadata {
   static async open(fs: FileSystem, options: MetadataStoreOptions): Promise<MetadataStore> {
     const path = `${options.directory}/${metadataFileName}`
     const temporary = temporaryPath(path)
-    // A crash during a rewrite leaves this file behind. The file that it was to replace is still in place, or never existed.
+    // A crash during a rewrite leaves the temporary file behind. It is safe to remove: the old file, if any, is still
+    // in place.
     if ((await fs.stat(temporary)) !== undefined) await fs.remove(temporary)
     if ((await fs.stat(path)) === undefined) await writeSnapshot(fs, options.directory, path, new Map())
     const file = await fs.open(path, 'write')
@@ -83,8 +85,8 @@ export class MetadataStore implements Metadata {
       const read = await file.readAt(bytes, 0)
       const recovered = recoverMetadata(path, bytes.subarray(0, read))
       if (recovered.validBytes < read) await file.truncate(recovered.validBytes)
-      // After a process crash, the data may be only in the page cache. PD acts on it from now on, so it must survive a
-      // later power failure.
+      // After a process crash, the data may be only in the page cache. PD is about to serve from that data, so sync it
+      // to make it survive a later power failure.
       await file.sync('all')
       await fs.syncDirectory(options.directory)
       return new MetadataStore(fs, options, path, file, { ...recovered, sizeBytes: recovered.validBytes })
@@ -94,19 +96,19 @@ export class MetadataStore implements Metadata {
     }
   }
 
-  /** The durable value. The bytes belong to the store. */
+  /** Returns the durable value. The caller must not modify the bytes. */
   get(key: string): Uint8Array | undefined {
     return this.#state.get(key)
   }
 
-  /** Durable entries whose key begins with `prefix`, in order of their keys' UTF-16 units. */
+  /** Returns the durable entries whose key starts with `prefix`, sorted by key (in UTF-16 code unit order). */
   entries(prefix: string): [key: string, value: Uint8Array][] {
     return [...this.#state].filter(([key]) => key.startsWith(prefix)).sort(([left], [right]) => (left < right ? -1 : 1))
   }
 
   /**
-   * Makes all changes durable together, then resolves. Commits become visible and resolve in the order of the
-   * calls. The store owns the values from this call on.
+   * Commits the changes atomically, and resolves when they are durable. Commits become visible and resolve in the order
+   * of the calls. The store takes ownership of the values.
    * @throws PdBusyError, PdLimitError, MetadataPoisonedError, ClosedError
    */
   commit(changes: readonly MetadataChange[]): Promise<void> {

@@ -36,7 +36,10 @@ function json(decode: (json: never, keyRest: string) => unknown): Decoder {
   return (value, keyRest) => decode(JSON.parse(utf8.decode(value)) as never, keyRest)
 }
 
-/** Every kind of record that may be written, by key, or by prefix if that ends with a slash. */
+/**
+ * Decoders for every kind of record that may be written. A name that ends with a slash is a key prefix; other names are
+ * exact keys.
+ */
 const decoders = Object.entries<Decoder>({
   [metadataKeys.regionPrefix]: json(decodeRegion),
   [metadataKeys.idWindowEnd]: count,
@@ -62,16 +65,16 @@ const decoders = Object.entries<Decoder>({
 })
 
 /**
- * A member saves its applied index and membership in the same record as a commit, so the commit must reserve space for
- * them.
+ * Maximum size of a commit. It leaves space for the apply state (applied index and membership), which a member writes
+ * in the same record.
  */
 export const maxCommitBytes = maxRecordBytes - recordHeaderBytes - 4096
-/** In UTF-16 code units, each of which takes up to 3 bytes. */
+/** Maximum key length in UTF-16 code units, each of which takes up to 3 bytes in UTF-8. */
 const maxKeyLength = maxKeyBytes / 3
 
 /**
- * Checks that a commit can be applied, and that the decoders that run at startup accept each record. A committed Raft entry cannot be
- * withdrawn: one that fails there would stop every member, again after each restart.
+ * Checks that a commit can be applied, and that the decoders that run at startup accept each record. A committed Raft
+ * entry cannot be withdrawn: an entry that cannot be applied or decoded would crash every member, on every restart.
  * @throws InvalidMetadataError, PdLimitError
  */
 export function validateChanges(changes: readonly MetadataChange[]): void {
@@ -91,7 +94,7 @@ export function validateChanges(changes: readonly MetadataChange[]): void {
   }
 }
 
-/** Runs {@link validateChanges} before each commit. */
+/** Wraps `metadata` so that {@link validateChanges} runs before each commit. */
 export function validating(metadata: Metadata): Metadata {
   return {
     path: metadata.path,

@@ -9,14 +9,15 @@ export type { MetadataChange } from './metadata-format.ts'
  */
 export interface Metadata extends EntrySource {
   /**
-   * Makes all changes durable together, then resolves. Commits become visible and resolve in the order of the calls.
-   * The implementation owns the values from this call on.
+   * Commits the changes atomically, and resolves when they are durable. Commits become visible and resolve in the order
+   * of the calls. The implementation takes ownership of the values.
    * @throws PdBusyError, PdLimitError, ClosedError, or an implementation-specific error if writes are no longer
    * possible
    */
   commit(changes: readonly MetadataChange[]): Promise<void>
   /**
-   * Checks that no other PD member can have changed the entries. Must be cheap: it is called for each TSO request.
+   * Checks that this PD still has exclusive write access, so that no other member can have changed the entries. Must be
+   * cheap: it is called for each TSO request.
    * @throws PdNotLeaderError
    */
   checkCurrent(): void

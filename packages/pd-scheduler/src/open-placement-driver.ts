@@ -20,9 +20,10 @@ import { placementConfig } from './schedule/placement-config.ts'
  * Opens a standalone PD in `directory`, creating a new cluster if it is empty. Resolves when PD is ready to serve and
  * the first TSO window is persisted.
  * @throws FileLockedError when another process has it open
- * @throws GroupDirectoryError when the directory belongs to a member of a group
+ * @throws GroupDirectoryError when the directory belongs to a member of a multi-member PD
  * @throws InvalidArgumentError, InvalidPlacementConfigError before anything is written
- * @throws MetadataCorruptionError, MetadataValueError, MetadataVersionError when the metadata file cannot be trusted
+ * @throws MetadataCorruptionError, MetadataValueError, MetadataVersionError when the metadata file is corrupted,
+ * invalid or from a newer version
  */
 export async function openPlacementDriver(
   deps: PlacementDriverDeps,
@@ -40,7 +41,7 @@ export async function openPlacementDriver(
     metadata = await MetadataStore.open(fs, { directory, rewriteAfterBytes })
     if (metadata.get(groupKeys.progress) !== undefined) throw new GroupDirectoryError(directory)
     if (metadata.get(metadataKeys.clusterId) === undefined && metadata.entries('').length === 0) {
-      // One commit, so that finding only some of these values later proves data loss.
+      // Write these in one commit, so that a file that has only some of them is known to be corrupted.
       await metadata.commit([
         { key: metadataKeys.clusterId, value: encodeDecimal(createClusterId(clock.unixMs(), random)) },
         { key: metadataKeys.memberId, value: encodeDecimal(createMemberId(random)) },

@@ -9,9 +9,9 @@ import type { StoreSettings } from './stores.ts'
 export const metadataKeys = {
   clusterId: 'cluster_id',
   memberId: 'member_id',
-  /** The last id of the last window. */
+  /** Upper bound (inclusive) of the persisted id allocation window. */
   idWindowEnd: 'alloc_id',
-  /** End of the last timestamp window, ms since the Unix epoch. */
+  /** Upper bound of the persisted TSO window, in Unix ms. */
   tsoWindowEnd: 'timestamp',
   /** Present once the cluster is bootstrapped. */
   bootstrapTime: 'raft/status/raft_bootstrap_time',
@@ -90,7 +90,7 @@ export class PersistedValues {
     }
   }
 
-  /** A number below 2^53. */
+  /** Reads a non-negative integer below 2^53. */
   count(key: string): number | undefined {
     const value = this.decimal(key)
     if (value !== undefined && value > BigInt(Number.MAX_SAFE_INTEGER))
@@ -132,7 +132,7 @@ export class PersistedValues {
   }
 }
 
-/** Parses a decimal string. 64 bits have at most 20 digits. @throws TypeError */
+/** Parses an unsigned decimal string of at most 20 digits, which is enough for 64 bits. @throws TypeError */
 export function parseDecimal(text: string): bigint {
   if (typeof text !== 'string' || !/^\d{1,20}$/.test(text)) throw new TypeError(`"${text}" is not a decimal number`)
   return BigInt(text)
@@ -214,7 +214,10 @@ export function decodeRegion(json: RegionJson): Region {
   }
 }
 
-/** UTF-8 maps all lone surrogates to one character, so different names would overwrite each other. @throws InvalidMetadataError */
+/**
+ * Rejects names with lone surrogates. UTF-8 encodes all of them as the same replacement character, so different names
+ * would map to the same key. @throws InvalidMetadataError
+ */
 export function checkWellFormed(name: string): void {
   if (/\p{Surrogate}/u.test(name)) throw new InvalidMetadataError(name, 'the name is not valid Unicode')
 }

@@ -106,7 +106,10 @@ export interface PlacementDriverOptions {
   readonly clientUrls: readonly string[]
   /** Name in the member list. Default `pd`. */
   readonly name?: string
-  /** The metadata file is rewritten when its log part is longer than this and than twice its snapshot. Default 4 MiB. */
+  /**
+   * Log size that triggers a rewrite of the metadata file, provided that the log is also more than twice the size of
+   * the snapshot. Default: 4 MiB.
+   */
   readonly rewriteAfterBytes?: number
   /** Scheduling and replication options. Omitted options have PD's defaults. */
   readonly placement?: Partial<PlacementConfig>
@@ -282,7 +285,10 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.#clientUrls = [...clientUrls]
   }
 
-  /** Follows the lowest store version, and never decreases on its own. `0.0.0` before the first store has joined. */
+  /**
+   * The cluster version. It tracks the lowest store version, and decreases only through `setClusterVersion`. `0.0.0`
+   * before the first store has joined.
+   */
   get clusterVersion(): string {
     const { version } = this.#cluster
     return version === undefined ? '0.0.0' : formatVersion(version)
@@ -343,7 +349,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * Sets a store offline. It becomes a tombstone once it has no peers left. Resolves when the change is durable.
    * Idempotent for an offline store.
    * @param options.force marks the store as physically destroyed: it is removed even if fewer than `max-replicas`
-   * stores remain, it cannot be set up again, and a new store may reuse its address.
+   * stores remain, it cannot return to the `up` state, and a new store may reuse its address.
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, StoreDestroyedError, InvalidStoreError
    */
   async removeStore(id: StoreId, options: { readonly force: boolean }): Promise<void> {
@@ -353,8 +359,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * Sets an offline store back to up. It keeps the replicas that have not been moved yet. Resolves when the change is
-   * durable. No-op for a store that is up.
+   * Changes the state of an offline store back to `up`. It keeps the replicas that have not been moved yet. Resolves
+   * when the change is durable. No-op for a store that is up.
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, StoreDestroyedError
    */
   async cancelStoreRemoval(id: StoreId): Promise<void> {
@@ -363,7 +369,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * Changes the labels of a store. A label with an empty value is removed. Resolves when that is durable.
+   * Changes the labels of a store. A label with an empty value is removed. Resolves when the change is durable.
    * @param options.replace also removes all labels that are not in `labels`
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, InvalidStoreError
    */
@@ -386,7 +392,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * Sets the store limit: how many large replicas may be added to or removed from a store per minute.
+   * Sets the store limit: how many replicas may be added to or removed from a store per minute. Small regions count as
+   * a fraction of a replica.
    * @param stores `all` also applies to stores that join later
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, InvalidPlacementConfigError
    */
@@ -404,7 +411,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     })
   }
 
-  /** Large replicas per minute that may be added to a store, or removed from it. @throws StoreNotFoundError */
+  /** Returns the store limit, in replicas per minute. @throws StoreNotFoundError */
   storeLimit(id: StoreId, flow: StoreLimitType): number {
     checkArgument('flow', flow, isStoreLimitType)
     const record = this.storeRecord(id)
@@ -412,7 +419,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return storeLimit(record, flow, this.placement)
   }
 
-  /** Deletes the records of tombstone stores. Resolves when that is durable. @throws NotBootstrappedError */
+  /** Deletes the records of tombstone stores. Resolves when the change is durable. @throws NotBootstrappedError */
   removeTombstones(): Promise<void> {
     return this.#change(() => this.#cluster.removeTombstones())
   }
@@ -433,7 +440,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return this.#cluster.stores.get(id)
   }
 
-  /** In order of their ids. */
+  /** Returns the store records, sorted by id. */
   storeRecords(options: { readonly includeTombstones: boolean }): readonly StoreRecord[] {
     checkArgument('options', options, isStoreFilter)
     return this.#cluster.stores.all(options)
@@ -454,7 +461,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.checkBootstrapped()
     this.#cluster.liveStore(report.storeId)
     this.#cluster.stores.report(report, this.clock.unixMs())
-    // Checked on every store heartbeat, because a dead store sends none itself.
+    // Check all offline stores on any store's heartbeat, because a dead store sends no heartbeats itself.
     if (this.#cluster.emptyOfflineStores().length > 0) await this.#change(() => this.#cluster.tombstoneEmptyStores())
   }
 
@@ -529,8 +536,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * The regions used for client routing. Unlike in {@link EmbeddedPlacementDriver.regions}, keys in a hole map to the
-   * region that last covered them.
+   * The regions used for client routing. Unlike in {@link EmbeddedPlacementDriver.regions}, keys in a region hole (a
+   * range without a reported region) map to the region that last covered them.
    */
   get routes(): RegionRoutes {
     return this.#regions.routes
@@ -595,8 +602,9 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * Synchronous fast path: returns the last of `count` timestamps, which nearly always succeeds. Returns `undefined` if
-   * it would have to wait for the disk or the clock; call {@link EmbeddedPlacementDriver.timestamps} then.
+   * Synchronous fast path that allocates `count` timestamps and returns the last. It nearly always succeeds. Returns
+   * `undefined` if it would have to wait for the disk or the clock; call {@link EmbeddedPlacementDriver.timestamps}
+   * then.
    * @throws InvalidCountError, ClosedError
    */
   tryTimestamps(count: number): Timestamp | undefined {
@@ -686,7 +694,10 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     if (this.#closing !== undefined) throw new ClosedError('PD')
   }
 
-  /** Serializes changes, so that what a job has validated still holds when its commit is durable. */
+  /**
+   * Runs a metadata change on the serial queue, so that the state it has validated cannot change before its commit is
+   * durable.
+   */
   async #change<T>(job: () => Promise<T>): Promise<T> {
     this.#checkOpen()
     return this.#queue.run(job)

@@ -3,7 +3,7 @@ import type { RegionId } from '@stratakv/core'
 /** An unordered list of regions with constant-time access by index, for random sampling. */
 export interface RegionList {
   readonly count: number
-  /** `index` is from 0 to `count - 1`. Every change of the list may change which region is there. */
+  /** Returns the region at `index`, from 0 to `count - 1`. Indexes are not stable across changes to the list. */
   at(index: number): RegionId
 }
 
@@ -31,7 +31,7 @@ export class RegionSet implements RegionList {
     if (position === undefined) return
     this.#positions.delete(id)
     const last = this.#ids.pop()!
-    // The last region moves to the free position.
+    // Swap-remove: move the last region into the vacated position.
     if (last === id) return
     this.#ids[position] = last
     this.#positions.set(last, position)

@@ -2,7 +2,10 @@ import type { Clock, Region, RegionId, Timer } from '@stratakv/core'
 import type { Metadata, MetadataChange } from './metadata.ts'
 import { encodeRegion, metadataKeys } from './persisted-values.ts'
 
-/** Dirty regions are flushed when there are this many, or this long after the first change, as in PD. */
+/**
+ * Dirty regions are flushed when their number reaches `flushBatchSize`, or `flushDelayMs` after the first change, as in
+ * PD.
+ */
 const batchCount = 100
 const batchDelayMs = 3000
 /** Limits of one commit. They keep it far below the maximum record size, regardless of key length. */
@@ -58,7 +61,8 @@ export class RegionSaver {
   #start(): void {
     this.#disarm()
     if (this.#saving !== undefined || this.#changed.size === 0) return
-    // The metadata store remembers a failure and reports it to every later commit, those of this class included.
+    // The error can be ignored here: the metadata store is poisoned by a failure, and reports it to every later
+    // commit.
     this.#saveSome().catch(() => {})
   }
 

@@ -13,14 +13,14 @@ export interface RegionScoreOptions {
 }
 
 /**
- * Below this much free space a store is filled only as a last resort. The limit is the larger of `floorGiB` and the share that
- * `low-space-ratio` leaves free.
+ * Minimum free space to reserve. A store with less free space is filled only as a last resort. The effective reserve is
+ * the larger of this value and the fraction of the capacity that `low-space-ratio` leaves free.
  */
 const floorGiB = 50
 const weightOfSize = 1
 const weightOfSpace = 256
 const lowSpacePenalty = 1e10
-/** Score of a full disk in the older formula. */
+/** Score of a full disk in formula v1. */
 const fullScore = 2 ** 30
 
 /**
@@ -49,8 +49,8 @@ function scoreBySpace(store: StoreUsage, { lowSpaceRatio }: RegionScoreOptions):
 }
 
 /**
- * Formula v1: the score is the size of the regions until `high-space-ratio` of the disk is in use. From `low-space-ratio` on, free space alone
- * counts. The score rises evenly between the two.
+ * Formula v1: the score is the total region size until disk usage reaches `high-space-ratio`. Above `low-space-ratio`,
+ * it depends only on free space. Between the two, it is interpolated linearly.
  */
 function scoreBySize(store: StoreUsage, { lowSpaceRatio, highSpaceRatio }: RegionScoreOptions): number {
   const [capacity, available] = [store.capacityBytes / 2 ** 20, store.availableBytes / 2 ** 20]
@@ -58,7 +58,7 @@ function scoreBySize(store: StoreUsage, { lowSpaceRatio, highSpaceRatio }: Regio
   const [highSpaceBound, lowSpaceBound] = [(1 - highSpaceRatio) * capacity, (1 - lowSpaceRatio) * capacity]
   if (capacity === 0 || available >= highSpaceBound) return size
   if (available <= lowSpaceBound) return fullScore - available
-  // The regions are compressed on disk, so they take less of it than their size.
+  // Regions are compressed on disk, so their total size exceeds the used disk space.
   const sizePerUsed = size / (capacity - available)
   const sizeAtHighSpace = (capacity - highSpaceBound) * sizePerUsed
   return (

@@ -3,7 +3,7 @@ import type { DownPeer, Peer, Region, StoreId, Term } from '@stratakv/core'
 /** Keys at which a region's data can be split for parallel reads. */
 export interface RegionBuckets {
   readonly version: number
-  /** Boundaries in key order, including the region's own. */
+  /** Bucket boundaries in key order, including the region's start and end keys. */
   readonly keys: readonly Uint8Array[]
 }
 
@@ -15,7 +15,7 @@ export interface RegionState {
   readonly term: Term
   readonly downPeers: readonly DownPeer[]
   readonly pendingPeers: readonly Peer[]
-  /** The interval that the four counters below cover; 0 if unknown. */
+  /** Length of the reporting interval that the four flow counters below cover; 0 if unknown. */
   readonly flowSeconds: number
   readonly bytesWritten: number
   readonly keysWritten: number
@@ -27,7 +27,7 @@ export interface RegionState {
   readonly buckets: RegionBuckets | undefined
 }
 
-/** The region as it would be if its peer on `from` were on `to`. */
+/** Returns a copy of the region state with its peer on store `from` moved to store `to`. */
 export function withMovedPeer(state: RegionState, from: StoreId, to: StoreId): RegionState {
   const peers = state.region.peers.map((peer) => (peer.storeId === from ? { ...peer, storeId: to } : peer))
   return { ...state, region: { ...state.region, peers } }

@@ -6,8 +6,7 @@ export interface HasRegion {
 }
 
 /**
- * A leaf is split when it has more entries than this. This bounds the cost of an insertion, and a million regions need
- * about 6,000 leaves.
+ * Maximum number of entries per leaf. It bounds the cost of an insertion; a million regions need about 6,000 leaves.
  */
 const maxLeafCount = 256
 
@@ -47,7 +46,9 @@ export class RegionTree<T extends HasRegion> {
     return before !== undefined && compareBytes(before.region.endKey, boundary) === 0 ? before : undefined
   }
 
-  /** Entries that overlap `[start, end)`, in key order. An empty `end` means no limit; a `limit` of 0 means all. */
+  /**
+   * Entries that overlap `[start, end)`, in key order. An empty `end` is unbounded, and a `limit` of 0 means no limit.
+   */
   scan(start: Uint8Array, end: Uint8Array, limit: number): T[] {
     const found: T[] = []
     for (const entry of this.iterate(start)) {
@@ -58,7 +59,10 @@ export class RegionTree<T extends HasRegion> {
     return found
   }
 
-  /** Entries from the one that holds `start`, or the first after it. The tree must not change meanwhile. */
+  /**
+   * Iterates in key order from the entry that contains `start`, or from the next entry if none does. The tree must not
+   * be modified during the iteration.
+   */
   *iterate(start: Uint8Array): Generator<T, void, undefined> {
     const position = this.#floor(start) ?? { leaf: 0, index: 0 }
     let { index } = position
@@ -72,7 +76,7 @@ export class RegionTree<T extends HasRegion> {
     }
   }
 
-  /** Inserts `entry` in place of all entries that it overlaps, and returns those. */
+  /** Inserts `entry` in place of all entries that it overlaps, and returns the replaced entries. */
   replace(entry: T): T[] {
     const { startKey, endKey } = entry.region
     assert(endKey.length === 0 || compareBytes(startKey, endKey) < 0, 'a region holds at least one key')
@@ -111,7 +115,8 @@ export class RegionTree<T extends HasRegion> {
   #split(at: number): void {
     const leaf = this.#leaves[at]!
     if (leaf.length <= maxLeafCount) return
-    // Regions often arrive in key order, for example in a scan after a restart. Then the left part stays nearly full.
+    // Regions often arrive in key order, for example after a restart, so the last leaf is split unevenly to keep the
+    // left half nearly full.
     const keep = at === this.#leaves.length - 1 ? maxLeafCount - 1 : maxLeafCount >> 1
     this.#leaves.splice(at + 1, 0, leaf.splice(keep))
   }

@@ -30,7 +30,7 @@ export interface AcceptedReport {
   readonly needsPersist: boolean
 }
 
-/** A counter at or above this is a wrapped negative number, not traffic. */
+/** Flow counters at or above this value are treated as invalid: they are negative numbers that have wrapped around. */
 const maxFlow = 2 ** 50
 
 /** Read access to the region cache, by key and by id. */
@@ -41,7 +41,7 @@ export interface RegionLookup {
   byKey(key: Uint8Array): RegionState | undefined
   /** The region before the one that holds `key`; `undefined` also when there is a gap between the two. */
   previousByKey(key: Uint8Array): RegionState | undefined
-  /** Regions that overlap `[start, end)`. An empty `end` means no limit; a `limit` of 0 means all. */
+  /** Regions that overlap `[start, end)`. An empty `end` is unbounded, and a `limit` of 0 means no limit. */
   scan(start: Uint8Array, end: Uint8Array, limit: number): RegionState[]
   /** All regions that have a peer on the store, in key order. Scans every region. */
   onStore(id: StoreId): RegionState[]
@@ -65,7 +65,7 @@ export class RegionsInfo implements RegionLookup {
     return this.#tree.count
   }
 
-  /** The regions used for client routing: every key that ever had a region still has one. */
+  /** The regions used for client routing. Keys in a region hole fall back to the region that last covered them. */
   get routes(): RegionRoutes {
     return this.#former
   }
@@ -156,7 +156,10 @@ export class RegionsInfo implements RegionLookup {
     return true
   }
 
-  /** Keeps the newest version. @returns false when the region is unknown or has newer buckets */
+  /**
+   * Updates a region's buckets if they are newer than the cached buckets. @returns false if the region is unknown or
+   * the buckets are stale
+   */
   reportBuckets(id: RegionId, buckets: RegionBuckets): boolean {
     const known = this.#byId.get(id)
     if (known === undefined || (known.buckets !== undefined && known.buckets.version >= buckets.version)) return false
@@ -167,7 +170,7 @@ export class RegionsInfo implements RegionLookup {
   #checkNotStale(report: RegionHeartbeat, known: RegionState | undefined): void {
     const { region, term } = report
     // Unsafe recovery creates regions that restart at version 1, and these are accepted. The only other region with
-    // that version is the very first, which covers all keys.
+    // that version is the bootstrap region, which covers all keys.
     const wholeRange = region.startKey.length === 0 && region.endKey.length === 0
     if (region.epoch.version === 1 && region.epoch.confVer === 1 && !wholeRange) return
     const stale = (than: RegionState, reason: string) =>
@@ -271,9 +274,9 @@ function sanitizeFlow(flow: number): number {
 }
 
 /**
- * The approximate size and key count. A store that has scanned the region reports both. A new leader only estimates the
- * size from disk usage and reports zero keys. Such an estimate does not replace scanned values unless the region has
- * split or merged since, and a missing size (0) never does. An empty region counts as 1 MiB.
+ * Determines the approximate size and key count from a heartbeat. A store that has scanned the region reports both. A
+ * new leader only estimates the size from disk usage and reports zero keys. An estimate replaces scanned values only if
+ * the region has split or merged since, and a missing size (0) never replaces them. An empty region counts as 1 MiB.
  */
 function sizeOf(
   { region, approximateSizeBytes, approximateKeyCount }: RegionHeartbeat,

@@ -31,7 +31,10 @@ export function compareVersions(left: SemanticVersion, right: SemanticVersion): 
   )
 }
 
-/** True when a store of `version` may join a cluster at `cluster`: not older, except within the same minor version. */
+/**
+ * True if a store of `version` may join a cluster of version `cluster`. The store must not be older, unless it has the
+ * same major and minor version.
+ */
 export function isCompatibleVersion(cluster: SemanticVersion, version: SemanticVersion): boolean {
   if (compareVersions(cluster, version) <= 0) return true
   return cluster.major === version.major && cluster.minor === version.minor

@@ -1,8 +1,8 @@
 import { PdBusyError } from './errors.ts'
 
 /**
- * Runs jobs one at a time, so that what a job has read is still true when its own write is durable. Without it, a check
- * could be invalidated across an `await`.
+ * Runs jobs one at a time, so that the state a job has read cannot change before its own write is durable. Otherwise a
+ * check could be invalidated across an `await`.
  */
 export class SerialQueue {
   readonly #what: string

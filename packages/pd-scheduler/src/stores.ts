@@ -3,7 +3,7 @@ import { DuplicateStoreAddressError, InvalidStoreError, StoreTombstoneError } fr
 import type { StoreLimitType } from './schedule/store-limit.ts'
 import { compareVersions, isCompatibleVersion, parseVersion, type SemanticVersion } from './semantic-version.ts'
 
-/** A store's newest heartbeat. */
+/** The stats in a store heartbeat. */
 export type StoreReport = StoreStats
 
 /** A store's relative share of leaders and replicas: 2 means twice as many. Both default to 1. */
@@ -17,7 +17,7 @@ const defaultStoreWeights: StoreWeights = { leader: 1, region: 1 }
 /** The user-configured settings of one store. Persisted as JSON. */
 export interface StoreSettings {
   readonly weights: StoreWeights
-  /** Large replicas per minute that may be added and removed. An omitted limit defaults to the cluster-wide one. */
+  /** Store limits, in replicas per minute. An omitted limit defaults to the cluster-wide value. */
   readonly limits: Partial<Readonly<Record<StoreLimitType, number>>>
   /** True if the store was declared physically destroyed. It cannot return, and another store may reuse its address. */
   readonly isDestroyed: boolean
@@ -82,7 +82,7 @@ export class StoresInfo {
   }
 
   /**
-   * Validates a PutStore request and returns the store's new metadata. A known store keeps its state, and the labels
+   * Validates a PutStore request and returns the store's new metadata. An existing store keeps its state and any labels
    * that `incoming` does not mention.
    * @throws InvalidStoreError, DuplicateStoreAddressError, StoreTombstoneError
    */
@@ -112,7 +112,7 @@ export class StoresInfo {
     }
   }
 
-  /** The lowest version among live stores, with `changed` in place of its current entry. */
+  /** The lowest version among live stores, using `changed` instead of that store's current metadata. */
   lowestVersion(changed?: StoreMeta): SemanticVersion | undefined {
     let lowest: SemanticVersion | undefined
     const consider = (meta: StoreMeta) => {
@@ -129,7 +129,7 @@ function addressesOf({ address, peerAddress }: StoreMeta): string[] {
   return peerAddress === '' ? [address] : [address, peerAddress]
 }
 
-/** TiFlash nodes hold only learners. */
+/** False for TiFlash nodes, which hold only learners. */
 export function canHoldVoters({ labels }: StoreMeta): boolean {
   return !labels.some(({ key, value }) => key === 'engine' && value.startsWith('tiflash'))
 }
@@ -154,8 +154,8 @@ export function storeStateName(
 const tiFlashPerMinute = 30
 
 /**
- * Large replicas per minute that may be added to a store, or removed from it.
- * @param forAll the cluster-wide default limits
+ * Returns the effective store limit, in replicas per minute.
+ * @param defaults the cluster-wide default limits
  */
 export function storeLimit(
   { limits, meta }: StoreRecord,
@@ -177,7 +177,7 @@ export function isLabelValue(text: unknown): text is string {
   return typeof text === 'string' && /^[-\w./]*$/.test(text)
 }
 
-/** Adds `incoming` to the known labels. Keys are compared case-insensitively. An empty value deletes the label. */
+/** Adds `incoming` to the existing labels. Keys are compared case-insensitively. An empty value deletes the label. */
 export function mergeLabels(known: readonly StoreLabel[], incoming: readonly StoreLabel[]): StoreLabel[] {
   const merged = [...known]
   for (const label of incoming) {

@@ -16,7 +16,7 @@ import type { TsoAllocator, TsoResult } from './tso.ts'
 export interface TsoServiceDeps {
   readonly clock: Clock
   readonly telemetry: Telemetry
-  /** Makes the end of a window durable. The end is in ms since the Unix epoch. */
+  /** Persists the upper bound of a TSO window, in Unix ms. */
   saveWindow(endMs: number): Promise<void>
   /**
    * Called right before timestamps are allocated. @throws PdNotLeaderError if another member may be issuing timestamps
@@ -33,7 +33,7 @@ interface Waiter {
   reject(error: unknown): void
 }
 
-/** Runs a {@link TsoAllocator}: reads the clock, saves windows, and queues callers meanwhile. */
+/** Drives a {@link TsoAllocator}: reads the clock, persists TSO windows, and queues callers while they have to wait. */
 export class TsoService {
   readonly #allocator: TsoAllocator
   readonly #deps: TsoServiceDeps
@@ -92,7 +92,10 @@ export class TsoService {
     })
   }
 
-  /** Skips all timestamps below `physicalMs`. Resolves when that is durable. @throws as {@link TsoService.allocate} */
+  /**
+   * Skips all timestamps below `physicalMs`. Resolves when the change is durable. @throws the same errors as
+   * {@link TsoService.allocate}
+   */
   async skipTo(physicalMs: number): Promise<void> {
     this.#allocator.skipTo(physicalMs, this.#deps.clock.now())
     // Allocating a timestamp forces a durable window, and a restart resumes after that window.
@@ -127,7 +130,7 @@ export class TsoService {
           this.#events.add(1, 'wait_window')
           await (this.#saving ?? this.#save(result.endMs))
         } else {
-          // The head of the queue waits for at most one forced step, whatever the clock does.
+          // The logical part is exhausted. The wait is at most `forcedStepMs`, even if the clock has stopped.
           this.#events.add(1, 'logical_overflow')
           await sleep(clock, result.delayMs)
         }

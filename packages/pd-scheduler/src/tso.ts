@@ -21,7 +21,9 @@ export interface TsoOptions {
 /** As in PD: 3 s windows (`tso-save-interval`) and a step every 50 ms (`tso-update-physical-interval`). */
 export const defaultTsoOptions: TsoOptions = { windowMs: 3000, renewAtMs: 1000, forcedStepMs: 50 }
 
-/** Maximum extension of a window when persisting the previous one took longer than its length. */
+/**
+ * Maximum extra length of a window. Windows are extended if persisting the previous window took longer than `windowMs`.
+ */
 const maxExtraWindowMs = 60_000
 
 export type TsoResult =
@@ -48,11 +50,11 @@ export class TsoAllocator {
   #physicalMs: number
   /** The next unused logical value at `#physicalMs`. */
   #logicalNext = 0
-  /** When `#physicalMs` last moved. */
+  /** When `#physicalMs` was last updated. */
   #movedAt: Instant
   /** End of the durable window, exclusive. */
   #windowEndMs: number
-  /** The physical part when a new window was first needed; `undefined` if a timestamp was granted since. */
+  /** The physical time at which allocation first blocked on a new window; `undefined` if it is not blocked. */
   #unservedSinceMs: number | undefined
 
   /** @param savedWindowEndMs the end of the last window that was saved; 0 when none was */
@@ -71,7 +73,7 @@ export class TsoAllocator {
     return this.#physicalMs
   }
 
-  /** Skips all timestamps below `physicalMs`, if it is ahead of the newest ones. */
+  /** Advances the physical part to `physicalMs`. Does nothing if it is already at least that large. */
   skipTo(physicalMs: number, now: Instant): void {
     if (physicalMs > this.#physicalMs) this.#moveTo(physicalMs, now)
   }
@@ -79,8 +81,8 @@ export class TsoAllocator {
   /** @param count an integer from 1 to 2^18 */
   allocate(unixMs: number, now: Instant, count: number): TsoResult {
     if (unixMs > this.#physicalMs) this.#moveTo(unixMs, now)
-    // The new physical part may be past the end of the window. It is kept, and can be used when the next window is saved. So timestamps
-    // do not lag behind the clock after an idle time.
+    // The physical part may now be past the end of the window. Keep it and request a new window, so that timestamps do
+    // not lag behind the clock after an idle period.
     if (this.#physicalMs >= this.#windowEndMs) return this.#window()
     if (this.#logicalNext + count > logicalCount) {
       const sinceMove = now - this.#movedAt
@@ -98,13 +100,16 @@ export class TsoAllocator {
     return { kind: 'granted', timestamp: composeTimestamp(this.#physicalMs, this.#logicalNext - 1) }
   }
 
-  /** The end of the window that should be saved soon, or `undefined` while the current one is long enough. */
+  /**
+   * Returns the end of the next window if it is time to persist it; `undefined` while enough of the current window is
+   * left.
+   */
   renewal(): number | undefined {
     const remainingMs = this.#windowEndMs - this.#physicalMs
     return remainingMs <= this.#options.renewAtMs ? this.#physicalMs + this.#options.windowMs : undefined
   }
 
-  /** To be called when a window is durable. */
+  /** Must be called when a window has been persisted. */
   windowSaved(endMs: number): void {
     this.#windowEndMs = Math.max(this.#windowEndMs, endMs)
   }

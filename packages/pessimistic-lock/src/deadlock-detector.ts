@@ -88,7 +88,7 @@ export function createDeadlockDetector(
   })
   const graph = new WaitForGraph(options)
   const led = new Set<RegionId>()
-  /** The first region, if it is led here. */
+  /** ID of the first region if this store is its leader; otherwise `undefined`. */
   let firstId: RegionId | undefined
   let onDeadlock = (_deadlock: Deadlock) => {}
   const stream = new LeaderStream({ link, errors, onDeadlock: (deadlock) => reportDeadlock(deadlock) })
@@ -105,7 +105,7 @@ export function createDeadlockDetector(
     if (isFirst === (id === firstId)) return
     firstId = isFirst ? id : undefined
     leads.set(isFirst ? 1 : 0)
-    // The edges date from a previous leadership. Waiters register theirs again when they retry.
+    // The edges are from an earlier leader term. Waiters register their edges again when they retry.
     graph.clear()
     stream.reset()
   }

@@ -15,9 +15,9 @@ export interface DeadlockStreamListener {
 
 /** An ordered stream of requests to the detector leader. */
 export interface DeadlockStream {
-  /** False when the stream has ended. The request was not sent then. */
+  /** Returns false, without sending the request, if the stream has ended. */
   send(request: DeadlockRequest): boolean
-  /** The listener is not called any more. */
+  /** Closes the stream. The listener is not called afterwards. */
   close(): void
 }
 
@@ -39,7 +39,7 @@ export interface DeadlockServer {
 
 export const deadlockLinkCheck = is.implementing('DeadlockLink', 'connect')
 
-/** Connects stores in one process. `stores` is searched for each stream, so stores may be added later. */
+/** Connects stores in one process. `stores` is iterated again for each new stream, so stores may be added later. */
 export function inProcessDeadlockLink(stores: Iterable<DeadlockServer>): DeadlockLink {
   checkArgument('stores', stores, is.iterable)
   return {

@@ -1,7 +1,7 @@
 import { checkBytes } from '@stratakv/core'
 
 const mask = (1n << 64n) - 1n
-// Arbitrary odd numbers that the algorithm prescribes.
+// Constants from the FarmHash reference implementation.
 const k0 = 0xc3a5c85c97cb3127n
 const k1 = 0xb492b66fbe98f273n
 const k2 = 0x9ae16a3b2f90404fn
@@ -17,8 +17,8 @@ function combine(left: bigint, right: bigint, factor: bigint): bigint {
 }
 
 /**
- * FarmHash Fingerprint64 of a key: the hash by which TiKV's clients recognize their keys in the report of a deadlock. The algorithm is Google's
- * farmhashna::Hash64. It takes some microseconds, so it is for keys that a transaction waits for, and for no others.
+ * FarmHash Fingerprint64 (Google's farmhashna::Hash64) of a key. TiKV's clients use this hash to identify their keys in
+ * a deadlock report. It takes a few microseconds, so compute it only for keys that a transaction waits for.
  */
 export function fingerprint64(key: Uint8Array): bigint {
   checkBytes('key', key)
@@ -68,7 +68,7 @@ function hashLong(word: (at: number) => bigint, length: number): bigint {
     [0n, 0n],
   ]
 
-  /** Mixes in 64 bytes. The last ones, which may have been mixed in before, get another factor. */
+  /** Mixes in one 64-byte block. The final block, which may overlap the previous one, uses a different multiplier. */
   const mix = (at: number, factor: bigint, isLast: boolean) => {
     const weight = isLast ? 9n : 1n
     x = (rotate((x + y + v[0] + word(at + 8)) & mask, 37n) * factor) & mask

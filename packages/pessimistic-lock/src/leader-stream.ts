@@ -9,7 +9,7 @@ const maxAttempts = 2
 
 export interface LeaderStreamDeps {
   readonly link: DeadlockLink
-  /** With the reason as its label. */
+  /** Error counter, labeled by reason. */
   readonly errors: Counter
   readonly onDeadlock: (deadlock: Deadlock) => void
 }
@@ -23,7 +23,7 @@ export class LeaderStream {
   #queue: DeadlockRequest[] = []
   #stream: DeadlockStream | undefined
   #isSending = false
-  /** Grows with each `reset`. */
+  /** Incremented by each `reset`, so that a pending `connect` can detect that it is obsolete. */
   #resetCount = 0
 
   constructor(deps: LeaderStreamDeps) {
@@ -47,7 +47,7 @@ export class LeaderStream {
     this.#stream = undefined
   }
 
-  /** Waits only if there is no stream. */
+  /** Sends the queued requests. Runs synchronously unless it has to connect first. */
   async #sendQueue(): Promise<void> {
     this.#isSending = true
     let failedCount = 0
@@ -60,13 +60,13 @@ export class LeaderStream {
       }
       this.#stream = undefined
       failedCount++
-      // The other requests have waited for the same stream.
+      // Drop the whole queue, because the other requests depend on the same stream.
       if (failedCount === maxAttempts) this.#drop()
     }
     this.#isSending = false
   }
 
-  /** Returns false when the queue has changed meanwhile. */
+  /** Opens a stream to the leader. Returns false if the queue was reset or dropped in the meantime. */
   async #connect(): Promise<boolean> {
     const { link, errors, onDeadlock } = this.#deps
     const resetCount = this.#resetCount

@@ -9,11 +9,11 @@ function bytesOf({ key, lock }: MemoryLockEntry): number {
   return key.length + lock.primary.length + structBytes
 }
 
-/** One lock. Its key and its primary are in one array, because every array costs 230 bytes of overhead. */
+/** One lock. Its key and primary share one buffer, because each Uint8Array has 230 bytes of overhead. */
 export class LockEntry {
   /** The map that the lock is in. `undefined` when the lock was removed, replaced or dropped. */
   owner: LockMap | undefined
-  /** Another lock whose key has the same hash. */
+  /** The next entry in the same hash bucket. */
   next: LockEntry | undefined
   /** Number of removals that have begun and not ended. */
   removalCount = 0
@@ -40,7 +40,7 @@ export class LockEntry {
     this.#minCommitTs = lock.minCommitTs
   }
 
-  // Both properties are copies. A view would make V8 move the array out of its heap, where it takes more memory from then on.
+  // Both getters return copies. A view would make V8 move the buffer off-heap, which permanently uses more memory.
 
   get key(): Uint8Array {
     return this.#keyAndPrimary.slice(0, this.#keyLength)
@@ -58,13 +58,13 @@ export class LockEntry {
 
   hasKey(key: Uint8Array): boolean {
     if (key.length !== this.#keyLength) return false
-    // From the end, where neighboring keys differ.
+    // Compare from the end, where neighboring keys differ.
     for (let at = key.length - 1; at >= 0; at--) if (key[at] !== this.#keyAndPrimary[at]) return false
     return true
   }
 }
 
-/** The size of all locks of a store. */
+/** Tracks the total size of a store's in-memory locks. */
 export class LockMemory {
   readonly #gauge: Gauge
   #usedBytes = 0
@@ -87,7 +87,10 @@ export class LockMemory {
 /** The locks of one region by their encoded keys. */
 export class LockMap {
   readonly #memory: LockMemory
-  /** The first lock of each hash, chained by `next`. String keys would have to be allocated for every lookup. */
+  /**
+   * Hash buckets: the first entry for each hash, chained by `next`. A map keyed by strings would allocate on every
+   * lookup.
+   */
   readonly #first = new Map<number, LockEntry>()
   #bytes = 0
 
@@ -100,18 +103,21 @@ export class LockMap {
   }
 
   get(key: Uint8Array): LockEntry | undefined {
-    // Most regions have no lock at most times.
+    // Fast path: most regions have no locks most of the time.
     return this.#first.size === 0 ? undefined : this.#find(hashOf(key), key)
   }
 
-  /** The bytes by which these locks would make the map grow. The result is too large if a key is there twice, which no command does. */
+  /**
+   * Number of bytes that inserting `locks` would add. Duplicate keys are counted twice, but commands never pass
+   * duplicates.
+   */
   growthBytes(locks: readonly MemoryLockEntry[]): number {
     let growthBytes = 0
     for (const locked of locks) growthBytes += bytesOf(locked) - (this.get(locked.key)?.bytes ?? 0)
     return growthBytes
   }
 
-  /** Copies the buffers. */
+  /** Inserts or replaces a lock. The buffers are copied. */
   put(locked: MemoryLockEntry): void {
     const hash = hashOf(locked.key)
     const replaced = this.#find(hash, locked.key)
@@ -143,7 +149,7 @@ export class LockMap {
     this.#count(-this.#bytes)
   }
 
-  /** In any order. The map must not change meanwhile. */
+  /** Iterates over all entries in no particular order. The map must not be modified during iteration. */
   *all(): Generator<LockEntry> {
     for (const first of this.#first.values()) {
       for (let entry: LockEntry | undefined = first; entry !== undefined; entry = entry.next) yield entry

@@ -51,7 +51,7 @@ export interface LockTableDeps {
 export interface LockTableOptions {
   /** Maximum size of the locks in one region. Locks beyond it are rejected, so that they are written to disk. Default: 512 KiB. */
   readonly maxRegionBytes?: number
-  /** The same for all regions together. Default: 100 MiB. */
+  /** Maximum size of the locks in all regions together. Default: 100 MiB. */
   readonly maxTotalBytes?: number
 }
 
@@ -66,8 +66,8 @@ export interface LockTable extends MemoryLockTable {
 }
 
 /**
- * Size limit of one write before a handover, in keys and values. Half of the smallest `raftstore.raft-entry-max-size`
- * that is in use.
+ * Maximum size (keys and values) of one write that persists locks before a handover. This is half of the smallest
+ * `raftstore.raft-entry-max-size` in use.
  */
 const maxHandoverWriteBytes = 512 * 1024
 const defaultMaxRegionBytes = 512 * 1024
@@ -99,7 +99,10 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
     }),
   )
   const led = new Map<RegionId, LedRegion>()
-  /** Locks that a split has moved to new regions, until these are led here. */
+  /**
+   * Locks that a split has moved to new regions. They are kept here until this store becomes the leader of those
+   * regions.
+   */
   const unclaimed = new Map<RegionId, LockMap>()
 
   const acquire: AcquireLocks = (entries, locks) => {
@@ -155,7 +158,7 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
 
     onRegionChange(change: RegionChange) {
       const { region } = change
-      // A region that changes was led before. If its locks are still unclaimed, that was elsewhere.
+      // A region can change only under a leader. If its locks are still unclaimed, that leader was another store.
       dropUnclaimed(region.id)
       if (change.type === 'merge') dropUnclaimed(change.source.id)
       const changed = led.get(region.id)
@@ -168,8 +171,8 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
       const leaving = led.get(id)
       if (leaving === undefined) return
       leaving.isHandingOver = true
-      // All writes begin in this step, so they are in the log of this term. A removal that begins later follows them
-      // in the log.
+      // All writes are proposed synchronously, so they are in the log of this term. A removal that starts later
+      // follows them in the log.
       const writes = lockRecords(leaving.entries).map(write)
       return writes.length === 0 ? undefined : Promise.all(writes).then(() => {})
     },
@@ -201,7 +204,10 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
   }
 }
 
-/** The locks as they are stored, in writes of bounded size. Locks whose removal is in flight are left out. */
+/**
+ * Encodes the locks for the lock column family, in batches of bounded size. Locks whose removal is in flight are
+ * skipped.
+ */
 function lockRecords(entries: LockMap): readonly (readonly Modify[])[] {
   const writes: Modify[][] = []
   let writeBytes = Number.POSITIVE_INFINITY

@@ -19,7 +19,7 @@ import type { LockEntry, LockMap } from './lock-map.ts'
 /** Puts all locks into a region's map, or none if they exceed the memory limit. */
 export type AcquireLocks = (entries: LockMap, locks: readonly MemoryLockEntry[]) => 'acquired' | 'rejected'
 
-/** A region that this store leads, in one term. */
+/** The lock state of a region that this store leads, for one term. */
 export class LedRegion {
   readonly term: Term
   readonly entries: LockMap
@@ -48,7 +48,8 @@ export class LedRegion {
   }
 
   /**
-   * The locks as seen by a caller whose view of the region is `seen`. Allocates nothing if that is the current version.
+   * The locks as seen by a caller whose copy of the region is `callerRegion`. Allocates nothing if its epoch version is
+   * current.
    */
   locksFor(seen: Region): MemoryLocks {
     return seen.epoch.version === this.#region.epoch.version ? this.#locks : new RegionLocks(this, seen)
@@ -133,7 +134,7 @@ const throwStale = (): never => {
   throw new StaleCommandError()
 }
 
-/** For callers whose term is one in which this store no longer leads the region. */
+/** The locks given to a caller with a stale term: reads throw StaleCommandError, and `acquire` is rejected. */
 export const staleLocks: MemoryLocks = {
   supports: { holds: true },
   get: throwStale,

@@ -2,7 +2,7 @@ import { checkArgument, type Instant, is, type Timestamp, type WaitForEdge, wait
 
 /** A cycle of waiting transactions. */
 export interface Deadlock {
-  /** Hash of a key that the waiting transaction holds, and for which the transaction before it in the cycle waits. */
+  /** Hash of a key that the waiting transaction has locked and that its predecessor in the cycle is waiting for. */
   readonly heldKeyHash: bigint
   /** The wait chain. It starts with the lock holder and ends with the edge that closed the cycle. */
   readonly chain: readonly WaitForEdge[]
@@ -20,7 +20,7 @@ export interface WaitForGraphOptions {
 
 /** All edges from one transaction to another. */
 interface Waiting {
-  /** One for each key. */
+  /** One edge per key. */
   readonly edges: WaitForEdge[]
   registeredAt: Instant
 }
@@ -35,7 +35,7 @@ export class WaitForGraph {
   /** May be changed at any time, and then applies to all edges. */
   edgeTtlMs: number
   readonly #maxEdgeCount: number
-  /** The edges, by the transaction that waits and then by the one that it waits for. */
+  /** The edges, indexed by the waiting transaction and then by the lock holder. */
   readonly #waiting = new Map<Timestamp, Map<Timestamp, Waiting>>()
   #edgeCount = 0
   #sweptAt: Instant = 0
@@ -47,7 +47,7 @@ export class WaitForGraph {
     this.#maxEdgeCount = maxEdgeCount
   }
 
-  /** Some edges may have expired. */
+  /** All stored edges, including expired ones that have not been removed yet. */
   get edges(): readonly WaitForEdge[] {
     return [...this.#waiting.values()].flatMap((targets) => [...targets.values()].flatMap(({ edges }) => edges))
   }
@@ -91,7 +91,7 @@ export class WaitForGraph {
 
   #add(edge: WaitForEdge, now: Instant): void {
     const old = this.#waiting.get(edge.startTs)?.get(edge.waitsForTs)
-    // Otherwise refreshing the time would revive expired edges for other keys.
+    // Drop an expired group first. Otherwise refreshing `registeredAt` would revive its edges for other keys.
     if (old !== undefined && this.#isExpired(old, now)) this.#delete(edge.startTs, edge.waitsForTs)
     let targets = this.#waiting.get(edge.startTs)
     let waiting = targets?.get(edge.waitsForTs)

@@ -45,12 +45,12 @@ export interface WaiterManager extends LockWaits {
   close(): void
 }
 
-/** Waits beyond this number end immediately with `timeout`. */
+/** Maximum number of concurrent waits. Further waits end immediately with `timeout`. */
 const maxWaitCount = 100_000
 
 const timeout: LockWaitResult = { type: 'timeout' }
 
-/** One waiter. `end` is the result it gets at its deadline. */
+/** One waiter. `result` is what it receives at its deadline. */
 interface Waiter extends RunningWait {
   readonly hash: number
   end: LockWaitResult
@@ -117,7 +117,7 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
     report()
   }
 
-  /** Ends the wait with `end`, unless it has already ended. */
+  /** Ends the wait with `result`, unless it has already ended. */
   function finish(waiter: Waiter, end: LockWaitResult): void {
     const bucket = waiters.get(waiter.hash)
     if (!bucket?.delete(waiter)) return
@@ -130,8 +130,9 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
   }
 
   /**
-   * Removes the waiter's edge. TiKV also removes all edges of a transaction that releases locks, but here none is left
-   * over, and a transaction that releases one lock while waiting for another must stay in the graph.
+   * Removes the waiter's edge. Unlike TiKV, we do not also remove all edges of a transaction that releases locks: every
+   * edge is removed with its waiter, and a transaction that releases one lock while waiting for another must stay in
+   * the graph.
    */
   function cleanUp(waiter: Waiter): void {
     if (waiter.isRegistered) detector.cleanUpWaitFor(waiter.edge)
@@ -163,7 +164,7 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
     async wait({ key, startTs, lockTs, deadline, isFirstLock, tag, signal }) {
       const startedAt = clock.now()
       tasks.add(1, 'wait_for')
-      // A client that retries has abandoned its first request.
+      // A retry from the same transaction supersedes its earlier wait for this key.
       for (const waiter of waitersFor(key)) if (waiter.edge.startTs === startTs) finish(waiter, timeout)
       if (isClosed || deadline <= startedAt || signal?.aborted || waitCount >= maxWaitCount) return timeout
       const copy = key.slice()
@@ -187,7 +188,7 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
         endAt(waiter, Math.min(deadline, startedAt + waitTimeoutMs))
       })
       signal?.addEventListener('abort', onAbort)
-      // A deadlock may be found within this call. The wait has to be in the table by then.
+      // `detect` may report a deadlock synchronously, so the waiter must already be in the table.
       if (!isFirstLock) detector.detect(edge)
       const end = await ended
       signal?.removeEventListener('abort', onAbort)
@@ -196,7 +197,7 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
     },
 
     release({ startTs: lockTs, commitTs, keys }) {
-      // The common case.
+      // Fast path: usually no transaction is waiting.
       if (waitCount === 0) return
       tasks.add(1, 'wake_up')
       const wakeAt = clock.now() + wakeUpDelayMs

@@ -1,6 +1,6 @@
 import type { LoopLoad } from './loop-load.ts'
 
-/** A timer can fire slightly early, because timers do not use the wall clock. */
+/** Tolerance for timers that fire early relative to the wall clock. Timers use the monotonic clock. */
 const maxEarlyMs = 50
 
 /** Returns the start of the interval that contains `now`. Both are Unix milliseconds. */
@@ -23,7 +23,7 @@ export function nextBoundaries(now: number, intervalMs: number, windowMs: number
   return { interval, window: Math.min(interval, intervalStart(now, windowMs) + windowMs) }
 }
 
-/** The timer lateness that is tolerated, as a fraction of an interval. */
+/** Tolerated timer delay, as a fraction of an interval. */
 const lateTolerance = 1 / 20
 
 /**
@@ -47,7 +47,7 @@ export interface OverloadVerdict {
  * Decides whether to keep the interval that just ended. The first profile of an overload is kept, because it shows the
  * cause. Later ones are dropped until the event loop recovers, so that writing them does not add to the load.
  *
- * @param wasOverloaded the verdict of the previous interval
+ * @param wasOverloaded whether the previous interval was overloaded
  */
 export function overloadVerdict(load: LoopLoad, maxDelayMs: number, wasOverloaded: boolean): OverloadVerdict {
   if (load.delayP99Ms <= maxDelayMs) return { isOverloaded: false }

@@ -37,7 +37,7 @@ export interface ProfilerDeps {
   readonly telemetry?: Telemetry
   /** Supplies text for `activity` profiles, such as the service's queue lengths. Default: none. */
   readonly describe?: () => string | undefined
-  /** Maps a function in a bundled service to its source location. Default: the executed files are shown. */
+  /** Maps a frame of bundled code to its original source location. Default: frames are left unchanged. */
   readonly locate?: LocateFrame
   /**
    * Called with the reason when profiles cannot be recorded or stored, and with `undefined` on recovery. Default:
@@ -58,8 +58,8 @@ const dayMs = 24 * 3_600_000
 export const profilerDefaults: Omit<ProfilerOptions, 'directory'> = {
   isEnabled: true,
   intervalMs: 60_000,
-  // Each sample wakes the thread. Recording continuously at this rate yields more samples than the usual 10 seconds
-  // per minute at 99 Hz.
+  // A low rate, because each sample wakes the thread. Recording continuously at 23 Hz still yields more samples than
+  // the common 10 seconds per minute at 99 Hz.
   frequencyHz: 23,
   maxOverloadDelayMs: 1000,
   maxRecentMs: 3 * dayMs,
@@ -143,13 +143,16 @@ interface Recording {
   readonly monitor: LoopMonitor
 }
 
-/** V8 allows at most 100 concurrent recordings. Each capture uses up to 2, and continuous profiling needs some too. */
+/**
+ * Maximum number of concurrent on-demand CPU captures. V8 allows at most 100 concurrent recordings; each capture uses
+ * up to 2, and continuous profiling needs some too.
+ */
 const maxCpuCaptureCount = 10
 
 /** Changing these options requires a new recorder. The others are retention limits. */
 const recorderOptions = ['isEnabled', 'intervalMs', 'maxOverloadDelayMs'] as const
 
-/** The caller that opened the sampler has already received the error. */
+/** Ignores a sampler's failure to open. The caller that opened it has already received the error. */
 const ignoreReportedError = () => {}
 
 class ProcessProfiler implements AdjustableProfiler {
@@ -265,7 +268,7 @@ class ProcessProfiler implements AdjustableProfiler {
     }
   }
 
-  /** Stops a recording. If no other has started, also stops worker and heap sampling. */
+  /** Stops a recording. Unless a new recording has replaced it, also stops worker and heap sampling. */
   async #end(recording: Recording | undefined): Promise<void> {
     await recording?.recorder.close()
     recording?.monitor.close()

@@ -32,7 +32,7 @@ export interface IntervalRecorderDeps {
   readonly locate: LocateFrame
   /** Supplies the service's own text for `activity` profiles. */
   readonly describe: () => string | undefined
-  /** Receives errors that cost a profile and are not reported elsewhere. */
+  /** Called with errors that cause a profile to be lost and that are not reported elsewhere. */
   readonly onFailure: (error: unknown) => void
 }
 
@@ -44,8 +44,8 @@ export interface IntervalRecorderOptions {
 }
 
 /**
- * Samples per window. Stopping a window pauses the thread in proportion to this; the target is at most 10 ms, even on a
- * slow machine.
+ * Target number of samples per window. Stopping a window pauses the thread in proportion to this number; the pause
+ * should stay below 10 ms even on a slow machine.
  */
 const windowSampleCount = 75
 
@@ -77,7 +77,6 @@ export class IntervalRecorder {
   #isOverloaded = false
   /** The times of the profiles last requested from the workers. */
   #requestedTimes: ProfileTimes | undefined
-  /** The hour that was merged last. */
   #merged: MergeableHour | undefined
   #waitingCount = 0
   #working: Promise<void> = Promise.resolve()
@@ -166,7 +165,7 @@ export class IntervalRecorder {
     })
   }
 
-  /** Stores the workers' profiles; they have had one window to respond. */
+  /** Stores the workers' profiles, which were requested one window earlier. */
   #storeWorkers(): void {
     const { workers, store } = this.#deps
     const times = this.#requestedTimes
@@ -180,7 +179,7 @@ export class IntervalRecorder {
     })
   }
 
-  /** Stores heap and activity. */
+  /** Captures and stores the heap and activity profiles. */
   #storeSnapshots(unixMs: number): void {
     const { clock, heap, store, describe } = this.#deps
     if (this.#isOverloaded) return
@@ -212,7 +211,7 @@ export class IntervalRecorder {
     }
   }
 
-  /** Queues `job` behind the earlier ones. */
+  /** Queues a write job. Jobs run one at a time, and a job is dropped if the queue is full. */
   #enqueue(job: () => Promise<void>): void {
     if (this.#waitingCount >= maxWaitingCount) return
     this.#waitingCount++

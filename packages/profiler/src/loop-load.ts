@@ -12,7 +12,7 @@ export interface LoopLoad {
 
 /** Measures the event loop of the thread. */
 export interface LoopMonitor {
-  /** Load since the last call. */
+  /** Returns the load since the previous call. */
   take(): LoopLoad
   close(): void
 }
@@ -26,7 +26,7 @@ export function openLoopMonitor(): LoopMonitor {
   const histogram = monitorEventLoopDelay({ resolution: sampleMs })
   histogram.enable()
   let since = performance.eventLoopUtilization()
-  // Node measures the time between samples, so a loop without any delay shows `sampleMs`.
+  // Node measures the time between samples, so a loop without any delay reports `resolutionMs`.
   const delayMs = (ns: number) => Math.max(0, Math.round(ns / nsInMs - sampleMs))
   return {
     take() {

@@ -51,7 +51,7 @@ export interface ProfileQuery {
 
 /** A time range whose profiles are to be merged. */
 export interface MergedQuery {
-  /** Unix milliseconds. */
+  /** Start of the range in Unix milliseconds. */
   readonly from: number
   /** Latest start time in Unix milliseconds, exclusive. */
   readonly to: number
@@ -65,8 +65,8 @@ export interface Profiles {
   /** Lists matching profiles, newest first. */
   list(query?: ProfileQuery): readonly ProfileEntry[]
   /**
-   * Returns a gzipped pprof profile.proto message, or UTF-8 text for `activity`. Returns `undefined` if the data is
-   * gone.
+   * Returns a gzipped pprof profile.proto message, or UTF-8 text for `activity`. Returns `undefined` if the data has
+   * been deleted or is corrupted.
    */
   read(entry: Pick<ProfileEntry, 'kind' | 'thread' | 'unixMs' | 'durationMs'>): Promise<Uint8Array | undefined>
   /**
@@ -75,9 +75,9 @@ export interface Profiles {
    */
   covering(query: MergedQuery): readonly ProfileEntry[]
   /**
-   * Merges the profiles of a time range: `cpu` profiles are summed and `heap` snapshots averaged. An hour of a busy
-   * process takes about a second of CPU time, yielding to the event loop throughout. Returns `undefined` if there are
-   * no profiles.
+   * Merges the profiles of a time range: `cpu` profiles are summed and `heap` snapshots averaged. Merging one hour of a
+   * busy process takes about a second of CPU time and yields to the event loop throughout. Returns `undefined` if there
+   * are no profiles.
    */
   merged(query: MergedQuery): Promise<Uint8Array | undefined>
 }

@@ -2,7 +2,8 @@ import { cpus } from 'node:os'
 import { type BoundCodec, loadContenders } from './contenders.ts'
 import { type BenchInput, benchInputs } from './inputs.ts'
 
-// Arguments: --quick (a smoke test, not for quoting) and --json (one object per line instead of the table).
+// Arguments: --quick (a smoke test whose results are not meaningful) and --json (one JSON object per line instead of
+// the table).
 const quick = process.argv.includes('--quick')
 const json = process.argv.includes('--json')
 const rounds = quick ? 3 : 41
@@ -43,8 +44,8 @@ function medians(calls: readonly (() => unknown)[]): number[] {
 }
 
 /**
- * Checks that all codecs do the same work. Compares after re-encoding with ours, because ts-proto leaves repeated
- * bigints unpacked.
+ * Checks that all codecs encode the same message. The output is normalized with StrataKV's codec first, because
+ * ts-proto does not pack repeated bigints.
  */
 function checkSameMessage(codecs: readonly BoundCodec[], input: BenchInput): void {
   for (const [at, codec] of codecs.entries()) {

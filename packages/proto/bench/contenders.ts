@@ -31,10 +31,10 @@ const stratakv: Contender = {
   },
 }
 
-/** As seen from bench/dist, where this file is compiled to. */
+/** Directory of the third-party codecs, relative to the compiled file in bench/dist. */
 const root = new URL('../peers/dist/', import.meta.url)
 
-/** Ours, then whatever `peers/prepare.mjs` has put in place. */
+/** Loads StrataKV's codec, followed by the third-party codecs if `peers/prepare.mjs` has generated them. */
 export async function loadContenders(): Promise<Contender[]> {
   const found = [stratakv]
   if (!existsSync(root)) return found

@@ -14,7 +14,7 @@ const batchCount = 64
 const keyBytes = 16
 const valueBytes = 1024
 
-/** What client-go puts on each request: region, epoch, peer, priority and a request source. */
+/** The context that client-go sends with each request: region, epoch, peer, priority and request source. */
 function context(): Context {
   return Context.create({
     regionId: 1204,

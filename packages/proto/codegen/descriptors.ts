@@ -1,4 +1,4 @@
-/** The parts of a FileDescriptorSet, in buf's JSON spelling, that the generator reads. */
+/** The parts of a FileDescriptorSet that the generator reads, in buf's JSON format. */
 export interface DescriptorSet {
   readonly file: readonly FileDescriptor[]
 }

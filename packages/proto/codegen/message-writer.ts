@@ -41,12 +41,14 @@ const safeNumbers = new Map<string, Scalar>([
   ['TYPE_UINT64', scalar('number', 0, 'uint64Number', '0')],
 ])
 
-/** Turns one message into its interface, its readers and writers and its MessageDefinition object. */
+/**
+ * Generates the code for one message: its interface, its read and write functions, and its MessageDefinition object.
+ */
 export class MessageWriter {
   readonly #types: TypeIndex
   readonly #entry: MessageEntry
   readonly #name: string
-  /** Modules whose names the text refers to. */
+  /** Modules that the generated code refers to. */
   readonly imports = new Set<string>()
 
   constructor(types: TypeIndex, entry: MessageEntry) {
@@ -163,7 +165,7 @@ ${leave}  return message
     }
     const single = line(tag(this.#wire(field)), `        ${member}.push(${this.#readValue(field)})\n`)
     if (this.#wire(field) === 2) return single
-    // Numbers: proto3 writers pack them, and readers must accept both forms.
+    // Repeated numeric fields: proto3 writers pack them, but readers must accept both packed and unpacked forms.
     return (
       single +
       line(
@@ -318,7 +320,7 @@ ${this.#writeTag(field.number, 2, indent)}`
     return field.proto3Optional === true ? 'undefined' : this.#singleZero(field)
   }
 
-  /** The type's name as this module sees it. */
+  /** The field type's name in the generated module, qualified if it is imported. */
   #reference(field: FieldDescriptor): string {
     const entry =
       field.type === 'TYPE_ENUM' ? this.#types.enumeration(field.typeName!) : this.#types.message(field.typeName!)

@@ -6,7 +6,9 @@ import { type EnumEntry, TypeIndex } from './type-index.ts'
 const banner = (source: string) =>
   `// Generated from ${source} by \`npm run generate -w packages/proto\`. Do not edit.\n`
 
-/** File name to text: one module for each .proto file and one with the method tables. */
+/**
+ * Generates the source of each output file, by file name: one module per .proto file, and one with the method tables.
+ */
 export function generateModules(set: DescriptorSet): Map<string, string> {
   const types = new TypeIndex(set)
   const modules = new Map<string, string>()

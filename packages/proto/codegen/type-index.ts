@@ -7,7 +7,7 @@ export interface MessageEntry {
   readonly tsName: string
   readonly module: string
   readonly descriptor: MessageDescriptor
-  /** Can contain itself, so reading it must count levels. */
+  /** True if the message can contain itself, so that its reader must limit the nesting depth. */
   recursive: boolean
 }
 
@@ -55,12 +55,13 @@ export class TypeIndex {
     if (field.type !== 'TYPE_MESSAGE') return undefined
     const { descriptor } = this.message(field.typeName!)
     if (descriptor.options?.mapEntry !== true) return undefined
-    // protobuf has no place for jstype in a map, and all ours are keyed by ids: a bigint would be a trap in Map.get.
+    // A map field cannot have a jstype option. All our maps are keyed by IDs, which are numbers elsewhere, so
+    // `Map.get` would silently miss bigint keys.
     const asNumber = (part: FieldDescriptor): FieldDescriptor => ({ ...part, options: { jstype: 'JS_NUMBER' } })
     return { key: asNumber(descriptor.field![0]!), value: asNumber(descriptor.field![1]!) }
   }
 
-  /** True if `fits` holds for a field of the message or of any message inside it. */
+  /** True if `predicate` holds for a field of the message or of any nested message. */
   someField(fullName: string, fits: (field: FieldDescriptor) => boolean, seen = new Set<string>()): boolean {
     if (seen.has(fullName)) return false
     seen.add(fullName)

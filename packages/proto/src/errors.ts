@@ -1,16 +1,16 @@
 import { StrataError } from '@stratakv/core'
 
 /**
- * What is wrong with the bytes.
+ * The reason why decoding failed.
  * - `truncated`: the bytes end inside a field, or a length goes past the end of its message
  * - `bad-varint`: a varint has more than ten bytes, or a tag does not fit into 32 bits
  * - `bad-tag`: the field number is 0, or the wire type does not exist
- * - `wrong-wire-type`: a known field has a wire type that does not go with its type
- * - `group`: a proto2 group, which no message here has
- * - `unsafe-integer`: a 64-bit number above 2^53 - 1, in a field that is a `number` in TypeScript. In client
- *   commands and their responses such a number is read as 2^53 - 1 instead
+ * - `wrong-wire-type`: a known field has a wire type that does not match its declared type
+ * - `group`: a proto2 group, which is not supported
+ * - `unsafe-integer`: a 64-bit number above 2^53 - 1, in a field that is a `number` in TypeScript. In client commands
+ *   and their responses such a number is read as 2^53 - 1 instead
  * - `bad-utf8`: a string field is not UTF-8
- * - `too-deep`: a message is nested in itself more than {@link maxNesting} levels deep
+ * - `too-deep`: a message is nested in itself more than {@link maxNestingDepth} levels deep
  */
 export type DecodeFault =
   | 'truncated'
@@ -25,13 +25,13 @@ export type DecodeFault =
 /** Maximum depth of a message that is nested in itself, as in other protobuf libraries. Only etcd transactions can be nested like this. */
 export const maxNesting = 100
 
-/** The bytes are not a message of the expected type. */
+/** The input is not a valid encoding of the expected message type. */
 export class ProtoDecodeError extends StrataError {
   readonly code = 'PROTO_DECODE'
-  /** Full name of the message that was to be decoded, e.g. `kvrpcpb.GetRequest`. The fault may be in a message inside it. */
+  /** Full name of the top-level message, e.g. `kvrpcpb.GetRequest`. The error may be in a nested message. */
   readonly messageType: string
   readonly fault: DecodeFault
-  /** Offset at which the fault was noticed. */
+  /** Byte offset at which the error was detected. */
   readonly offset: number
 
   constructor(messageType: string, fault: DecodeFault, offset: number) {
@@ -42,7 +42,10 @@ export class ProtoDecodeError extends StrataError {
   }
 }
 
-/** A field holds a value that its wire type cannot carry (not an integer, over 64 bits, negative where unsigned): a caller's bug. */
+/**
+ * A field's value cannot be encoded as its type: it is not an integer, exceeds 64 bits, or is negative in an unsigned
+ * field. This is a bug in the caller.
+ */
 export class ProtoEncodeError extends StrataError {
   readonly code = 'PROTO_ENCODE'
   readonly value: unknown
@@ -53,10 +56,13 @@ export class ProtoEncodeError extends StrataError {
   }
 }
 
-/** Largest encoded message. A response can repeat one stored value for each key of its request, so it can be far larger than either. */
+/**
+ * Maximum size of an encoded message. A response can repeat one stored value for each key of its request, so even a
+ * small request can produce a huge response.
+ */
 export const maxEncodedBytes = 512 * 1024 ** 2
 
-/** A message would have more than 512 MiB when encoded. */
+/** The encoded message would exceed 512 MiB. */
 export class ProtoTooLargeError extends StrataError {
   readonly code = 'PROTO_TOO_LARGE'
 

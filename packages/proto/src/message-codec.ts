@@ -6,8 +6,8 @@ import { WireWriter } from './wire-writer.ts'
 const writer = new WireWriter()
 
 /**
- * Implements `MessageDefinition.encode` for generated code. `writeTo` writes the fields of the message, the last one first. Code that is called
- * very often may write its message by hand in the same way.
+ * Implements `MessageDefinition.encode` for generated code. `writeTo` writes the message's fields in reverse order. Hot
+ * paths may pass a hand-written `writeTo`.
  */
 export function encodeWith<T>(writeTo: (writer: WireWriter, message: T) => void, message: T): Uint8Array {
   checkArgument('writeTo', writeTo, is.function)

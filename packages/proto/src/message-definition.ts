@@ -13,6 +13,6 @@ export interface MessageDefinition<T> extends MessageCodec<T> {
   create(init?: Partial<T>): T
   /** For generated code: reads fields up to `end` and merges them into `into`. */
   readFrom(reader: WireReader, end: number, into?: T): T
-  /** For generated code: writes the fields of `message` in front of what was written before. */
+  /** For generated code: prepends the fields of `message` to the writer's output. */
   writeTo(writer: WireWriter, message: T): void
 }

@@ -71,7 +71,7 @@ function stepOf(message: pdpb.RegionHeartbeatResponse): RegionOperatorStep | und
   }
   if (changePeerV2 !== undefined) {
     const changes = changePeerV2.changes.map(changeFromMessage)
-    // If one of the changes is unknown, none of them may be carried out.
+    // Ignore the whole step if any of its changes has an unknown type.
     const known = changes.filter((change) => change !== undefined)
     return known.length === changes.length ? { type: 'change-peers', changes: known } : undefined
   }

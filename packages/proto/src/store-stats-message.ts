@@ -2,8 +2,8 @@ import { checkArgument, is, type RegionReads, type StoreStats } from '@stratakv/
 import { PeerStat, type RecordPair, StoreStats as StoreStatsMessage } from './gen/pdpb.ts'
 
 /**
- * Latencies that only StrataKV knows, as keys of `op_latencies`. Their values are integers, hence microseconds. PD keeps keys that it
- * does not know, and does nothing with them.
+ * StrataKV-specific latencies, sent as entries of `op_latencies`. The values must be integers, so the unit is
+ * microseconds. Upstream PD stores but ignores unknown keys.
  */
 const proposeWaitKey = 'stratakv-propose-wait-us'
 const loopDelayKey = 'stratakv-loop-delay-us'

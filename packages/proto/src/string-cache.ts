@@ -1,12 +1,12 @@
-/** Number of slots. A new string replaces the one in its slot. */
+/** Number of slots in the direct-mapped cache. A new string evicts the previous string in its slot. */
 const slotCount = 256
 /** Length of the longest string that is cached. Longer ones are seldom repeated, and comparing them would cost as much as creating them. */
 export const maxCachedStringBytes = 32
 
 /**
- * Returns the same string object for the same bytes. Many strings are part of every request (request source, column
- * family, resource group). Comparing one costs a fifth as much as creating it, and a thousand requests in flight share
- * one copy. Holds at most 256 strings of 32 ASCII bytes.
+ * Interns short strings. Many strings appear in every request (request source, column family, resource group).
+ * Comparing a string costs a fifth as much as creating it, and all requests in flight share one copy. Holds at most 256
+ * strings of up to 32 ASCII bytes.
  */
 export class StringCache {
   readonly #slots: string[] = new Array<string>(slotCount).fill('')

@@ -6,7 +6,7 @@ import { maxCachedStringBytes, StringCache } from './string-cache.ts'
 export const emptyBytes = new Uint8Array(0)
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-// One 64-bit cell with two views. This is the cheapest way to make a bigint of two 32-bit halves.
+// Typed-array views of one 64-bit scratch value: the cheapest way to build a bigint from two 32-bit halves.
 const cell64 = new BigUint64Array(1)
 const cellSigned64 = new BigInt64Array(cell64.buffer)
 const cell32 = new Uint32Array(cell64.buffer)
@@ -57,7 +57,10 @@ export class WireReader {
     return tag
   }
 
-  /** True if the packed list that ends at `end` has another element. Elements have no tag, so they are counted here. */
+  /**
+   * True if the packed list that ends at `end` has another element. Packed elements have no tag, so they are charged to
+   * the field budget here.
+   */
   hasElement(end: number): boolean {
     if (this.pos >= end) return false
     this.#budget?.take(1)
@@ -114,13 +117,14 @@ export class WireReader {
   }
 
   /**
-   * Handles a 64-bit number that a `number` cannot hold.
+   * Handles a 64-bit integer outside the safe range of a `number`.
    *
-   * In client commands and their responses, it becomes the nearest safe integer, because clients send
-   * durations such as 2^63 - 1 for "no end". There is no region or term with such a number. A command that
-   * names one therefore fails, but not the other commands in its message.
+   * In client commands and their responses, the value is clamped, because clients send durations such as 2^63 - 1 to
+   * mean "unlimited". A clamped region ID or term matches no region, so that command fails without affecting the other
+   * commands in its batch.
    *
-   * In messages between stores, to PD and on disk, it is an error: a wrong term or epoch would be trusted there.
+   * In messages between stores, to PD and on disk, it is a decode error, because a wrong term or epoch would be trusted
+   * there.
    */
   #clamped(value: number): number {
     if (!commandMessages.test(this.#messageType)) this.fail('unsafe-integer')
@@ -203,8 +207,8 @@ export class WireReader {
   }
 
   /**
-   * Skips an unknown field. `known` are the numbers of all fields that the message has: such a field gets
-   * here only if its wire type is wrong.
+   * Skips an unknown field. `known` lists the message's field numbers; a known field reaches this method only if its
+   * wire type is wrong.
    */
   skip(tag: number, known: readonly number[]): void {
     const field = tag >>> 3

@@ -11,28 +11,33 @@ const utf8 = new TextEncoder()
 
 /** Initial size of the scratch buffer. */
 const initialScratchBytes = 64 * 1024
-/** A scratch buffer that has grown beyond this is dropped after its message, so that one huge message does not take memory forever. */
+/**
+ * Maximum size of a scratch buffer that is kept for reuse. A larger buffer is dropped after its message, so that one
+ * huge message does not pin memory forever.
+ */
 const maxRetainedScratchBytes = 1024 * 1024
-/** Up to this length V8 keeps a typed array's bytes on its own heap, which is as cheap as any object. */
+/** Maximum length of a typed array that V8 allocates on its own heap, which is as cheap as allocating any object. */
 const maxEngineHeapBytes = 64
 /**
- * Results above `maxEngineHeapBytes` and up to this length share slabs. A separate ArrayBuffer would cost six times the
- * encoding of a small reply.
+ * Maximum length of a result that is allocated from a shared slab. Allocating a separate ArrayBuffer would take six
+ * times as long as encoding a small response.
  */
 const maxSlabShareBytes = 2 * 1024
 /** Size of a slab, the same as Node's own Buffer pool. Retaining one small result keeps its whole slab in memory. */
 const slabBytes = 8 * 1024
 /** Every write of a primitive first reserves this much space: enough for a tag and a varint (5 + 10 bytes at most). */
 const slackBytes = 16
-/** Byte strings from this length on are copied only once, into the result, and not through the scratch buffer. */
+/** Minimum length of a byte string that bypasses the scratch buffer and is copied directly into the result. */
 const minLongBytes = 16 * 1024
-/** Byte strings up to this length are copied by a loop, because a call of TypedArray.set costs more. */
+/**
+ * Maximum length of a byte string that is copied with a loop, which is faster than TypedArray.set for short strings.
+ */
 const maxShortBytes = 24
 
 /**
  * Writes protobuf back to front: callers write the last field first, and each value before its tag. The length of a
  * nested message precedes its body but is known only once the body is written. Writing backwards avoids both
- * precomputing sizes and moving the body. Only messages with long byte strings are assembled from pieces.
+ * precomputing sizes and moving the body. Only messages with long byte strings are assembled from several chunks.
  */
 export class WireWriter {
   #bytes = new Uint8Array(initialScratchBytes)
@@ -40,7 +45,7 @@ export class WireWriter {
   #pos = initialScratchBytes
   /** Offset after the last byte in use. */
   #end = initialScratchBytes
-  /** Parts of the message that follow the bytes in the scratch buffer, the last part first. */
+  /** Completed chunks of the message, which follow the bytes in the scratch buffer. They are in reverse order. */
   #pieces: Uint8Array[] = []
   #pieceBytes = 0
   #slab = new ArrayBuffer(slabBytes)
@@ -55,7 +60,7 @@ export class WireWriter {
     this.#pieceBytes = 0
   }
 
-  /** Returns the bytes written since `reset`. They are never written to again. */
+  /** Returns the bytes written since `reset`. The writer never modifies the result afterwards. */
   finish(): Uint8Array {
     if (this.#pieces.length > 0) return this.#join()
     const bytes = this.#bytes
@@ -85,7 +90,7 @@ export class WireWriter {
     return result
   }
 
-  /** Bytes written so far: a mark for {@link length}. */
+  /** Number of bytes written so far. Pass it to {@link length} later as the mark. */
   get size(): number {
     return this.#pieceBytes + this.#end - this.#pos
   }
@@ -271,7 +276,7 @@ export class WireWriter {
     bytes[pos] = left
   }
 
-  /** Turns the bytes in the scratch buffer into a piece. The free space in front of them is still used. */
+  /** Moves the bytes in the scratch buffer to the chunk list. The free space before them is used for further writes. */
   #cutPiece(): void {
     if (this.size > maxEncodedBytes) {
       this.reset()

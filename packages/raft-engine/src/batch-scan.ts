@@ -19,7 +19,7 @@ export interface ScannedBatch {
   /** Offset in the file. */
   readonly offset: number
   readonly header: BatchHeader
-  /** Number of items, the items, and their checksum. */
+  /** The encoded footer: the item count, the items and their checksum. */
   readonly footer: Uint8Array
   /** True if the entries were verified and their checksum does not match. */
   readonly isBlockCorrupt: boolean
@@ -93,7 +93,7 @@ interface BatchStart {
   readonly batch: BatchHeader
 }
 
-/** The batch at `offset`, if its header is in memory and valid. */
+/** Decodes the batch header at `offset` without I/O. Returns undefined if it is not buffered or is invalid. */
 function startAt(window: FileWindow, offset: number): BatchStart | undefined {
   const bytes = window.peek(offset, batchHeaderBytes)
   if (bytes === undefined) return undefined
@@ -101,7 +101,7 @@ function startAt(window: FileWindow, offset: number): BatchStart | undefined {
   return 'fault' in header ? undefined : { at: offset, batch: header }
 }
 
-/** The batch at `offset`, or after the padding that begins there. */
+/** Reads the batch header at `offset`, skipping any alignment padding that begins there. */
 async function alignedStart(
   window: FileWindow,
   offset: number,
@@ -138,7 +138,7 @@ class FileWindow {
     this.#readBytes = minReadBytes
   }
 
-  /** The bytes of a range if they are in memory. Valid until the next `load`. */
+  /** Returns the given range if it is already buffered. The result is valid until the next `load`. */
   peek(offset: number, lengthBytes: number): Uint8Array | undefined {
     const at = offset - this.#offset
     return at >= 0 && at + lengthBytes <= this.#bytes.length ? this.#bytes.subarray(at, at + lengthBytes) : undefined

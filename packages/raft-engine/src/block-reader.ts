@@ -35,7 +35,7 @@ export class BlockReader {
     return bytes
   }
 
-  /** The caller must have acquired the file, or do so before the next await. */
+  /** The caller must pin the file with `acquire` before its next await. */
   async #fetch({ slot, offset, storedBytes, isCompressed }: BlockLocation): Promise<Uint8Array> {
     // An empty block is not stored: all its entries are empty.
     if (storedBytes === 0) return emptyBytes

@@ -31,7 +31,7 @@ export class EntryRows {
     return this.#count
   }
 
-  /** Size of the array. */
+  /** Allocated size of the ring buffer. */
   get memoryBytes(): number {
     return this.#words.byteLength
   }
@@ -96,7 +96,7 @@ export class EntryRows {
     assert(count <= this.#count, 'cannot drop more rows than exist')
     this.#head = this.#capacity === 0 ? 0 : (this.#head + count) & (this.#capacity - 1)
     this.#count -= count
-    // Shrink only well below half, so that repeated growth and compaction does not resize every time.
+    // Shrink only at 1/8 occupancy, so that alternating appends and compactions do not resize the buffer every time.
     if (this.#count <= this.#capacity / 8) this.#resize(nextPowerOfTwo(this.#count * 2))
   }
 
@@ -122,7 +122,7 @@ export class EntryRows {
     return ((this.#head + row) & (this.#capacity - 1)) * wordsPerRow
   }
 
-  /** `wanted` is a power of two. */
+  /** `minCapacity` must be a power of two. */
   #resize(wanted: number): void {
     const capacity = Math.max(minRowCount, wanted)
     if (capacity === this.#capacity) return

@@ -11,7 +11,7 @@ export interface NamedFile {
 
 /** The log files in the log's directories. */
 export interface LogDirectoryContents {
-  /** Oldest first, without a gap. */
+  /** Sorted oldest first, with consecutive sequence numbers. */
   readonly append: readonly NamedFile[]
   readonly rewrite: readonly NamedFile[]
   readonly reserved: readonly NamedFile[]

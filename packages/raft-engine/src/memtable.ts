@@ -58,8 +58,8 @@ export class MemTable {
   readonly pendingDeletes = new KeySet()
   #hasPendingCompaction = false
   /**
-   * Slot of the file with the first batch of the region's latest atomic group. Recovery ignores the other batches
-   * without it, so the file must outlive them.
+   * Slot of the file that holds the first batch of the region's latest atomic group. That file must not be purged while
+   * the group is live, because recovery ignores a group whose first batch is missing.
    */
   #pinnedSlot: number | undefined
   #firstIndex: LogIndex = 0
@@ -79,7 +79,7 @@ export class MemTable {
     return this.rows.count === 0 ? undefined : this.#firstIndex + this.rows.count - 1
   }
 
-  /** The row of an entry that exists. */
+  /** Returns the position in `rows` of the entry at `index`, which must exist. */
   rowOf(index: LogIndex): number {
     return index - this.#firstIndex
   }
@@ -163,7 +163,7 @@ export class MemTable {
     this.#counts.add(stored.slot, 1)
   }
 
-  /** Stores a copy of the value. The key is copied only if the log does not have it yet. */
+  /** Stores a copy of the value. The key is copied only if the memtable does not have it yet. */
   putCopy(key: Uint8Array, value: Uint8Array, slot: number): void {
     this.put({ key: this.get(key)?.key ?? new Uint8Array(key), value: new Uint8Array(value), slot })
   }
@@ -244,7 +244,7 @@ export class MemTable {
     else this.#counts.addDead('rewrite', 1)
   }
 
-  /** Counts as garbage the copies of a region that was cleaned during the rewrite. */
+  /** Counts `count` rewritten entries and values as garbage, because the region was cleaned during the rewrite. */
   countDeadCopies(count: number): void {
     this.#counts.addDead('rewrite', count)
   }

@@ -4,7 +4,10 @@ import type { LiveCounts } from './live-counts.ts'
 import { type EntryRun, MemTable } from './memtable.ts'
 import type { LogRange } from './pending-log-ranges.ts'
 
-/** Missing entries in the middle of an append queue. No engine writes such a queue. */
+/**
+ * Describes entries that are missing from the middle of a region's log in the append queue. This always indicates
+ * corruption.
+ */
 export interface ReplayGap {
   readonly regionId: RegionId
   readonly firstIndex: LogIndex
@@ -114,8 +117,8 @@ export class MemTables {
   replayRewritten(regionId: RegionId, block: BlockLocation, run: EntryRun): void {
     const region = this.region(regionId)
     const range = this.range(regionId)
-    // The new entries are not contiguous with the old ones, so those were compacted by an engine that wrote no
-    // tombstone.
+    // The new entries are not contiguous with the existing ones, which means that the existing ones were compacted by
+    // an engine that writes no tombstones.
     if (range !== undefined && (run.firstIndex < range.firstIndex || run.firstIndex > range.nextIndex)) {
       region.dropEntries()
     }
@@ -181,8 +184,9 @@ export class MemTables {
   }
 
   /**
-   * Takes the tombstones of cleaned regions and deleted values. They must be written before any rewritten data, or they
-   * would delete newer data. Later tombstones wait for the next purge. If the write fails, call `restoreTombstones`.
+   * Removes and returns the pending tombstones of cleaned regions and deleted values. They must be written before any
+   * rewritten data, or they would delete newer data. Tombstones added afterwards are written by the next purge. If the
+   * write fails, call `restoreTombstones`.
    */
   takeTombstones(): RewriteTombstones {
     const cleaned = [...this.#pendingCleans]
@@ -195,9 +199,9 @@ export class MemTables {
   }
 
   /**
-   * Takes the compaction tombstones for append files that are about to be purged. Such a file may hold an append that
-   * overwrote rewritten entries and was later compacted. Once that append is purged, only the tombstone prevents the
-   * overwritten entries from reappearing after a restart.
+   * Removes and returns the pending compaction tombstones, before append files are purged. A purged file may hold an
+   * append that overwrote rewritten entries and was later compacted. Once that append is purged, only the tombstone
+   * prevents the overwritten entries from reappearing after a restart.
    */
   takeCompactions(): RewriteTombstones {
     const compacted: { regionId: RegionId; index: LogIndex }[] = []

@@ -23,7 +23,7 @@ export interface RaftEngineOptions {
   readonly recoveryReadBlockSize?: number
   /** Number of files read concurrently during recovery. Default 4, at least 1. */
   readonly recoveryThreads?: number
-  /** Batches with this many bytes of entries or more are compressed. 0 turns compression off. Default 8 KiB. */
+  /** Minimum size of a batch's entries for the batch to be compressed. 0 disables compression. Default 8 KiB. */
   readonly batchCompressionThreshold?: number
   /** LZ4 acceleration, 1 to 65537: higher is faster and compresses less. Default 1. */
   readonly compressionLevel?: number
@@ -34,18 +34,16 @@ export interface RaftEngineOptions {
   readonly bytesPerSync?: number
   /** Format of new files. Version 1 is what TiKV 6.1 reads and writes. Default 2. */
   readonly formatVersion?: FormatVersion
-  /** A log file is rotated when it reaches this size. Default 128 MiB, at most 2 GiB. */
+  /** File size at which the log rotates to a new file. Default 128 MiB, at most 2 GiB. */
   readonly targetFileSize?: number
-  /** `purge` removes old files when the append queue is larger than this. Default 10 GiB, at least `targetFileSize`. */
+  /** Append queue size above which `purge` removes old files. Default 10 GiB, at least `targetFileSize`. */
   readonly purgeThreshold?: number
   /**
-   * `purge` rewrites the rewrite queue only when it is larger than this. Default: a tenth of `purgeThreshold`, at least
+   * Rewrite queue size above which `purge` may rewrite that queue. Default: a tenth of `purgeThreshold`, at least
    * `targetFileSize`.
    */
   readonly purgeRewriteThreshold?: number
-  /**
-   * `purge` rewrites the rewrite queue only when more than this fraction of it is garbage, from 0 to 1. Default 0.6.
-   */
+  /** Garbage ratio of the rewrite queue, from 0 to 1, above which `purge` may rewrite that queue. Default 0.6. */
   readonly purgeRewriteGarbageRatio?: number
   /**
    * Memory limit for the memtables. Above it, `purge` also returns the regions with the longest logs, regardless of

@@ -21,7 +21,7 @@ export class PendingLogRanges {
   readonly #current: (regionId: RegionId) => LogRange | undefined
   readonly #pending = new Map<RegionId, LogRange | undefined>()
 
-  /** `current` returns the range before those writes. */
+  /** `current` returns a region's range without the pending writes. */
   constructor(current: (regionId: RegionId) => LogRange | undefined) {
     this.#current = current
   }

@@ -35,7 +35,7 @@ export class PipeLog {
   readonly #files: LogFile[]
   /** Purged files that are closed, but not yet removed or recycled. Oldest first. */
   readonly #retired: LogFile[] = []
-  /** The active file has disk space allocated at least up to this offset. */
+  /** Offset up to which the active file's disk space is known to be allocated. */
   #allocatedBytes: number
   #unsyncedBytes = 0
 
@@ -211,7 +211,7 @@ export class PipeLog {
     }
   }
 
-  /** Makes the file `seq` the active one, after it and its name are durable. */
+  /** Creates file `seq`, syncs it and its directory, and then makes it the active file. */
   async #open(seq: number): Promise<void> {
     const recycled = this.queue === 'append' ? this.#deps.recycled : undefined
     if (recycled === undefined) await this.#openNew(seq, undefined)

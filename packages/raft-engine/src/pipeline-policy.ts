@@ -24,7 +24,7 @@ export class PipelinePolicy {
     else this.#diskMs += (elapsedMs - this.#diskMs) * weight
   }
 
-  /** True when two groups are faster than one for this much payload. */
+  /** Returns true if two pipelined groups would write `payloadBytes` faster than a single group. */
   shouldPipeline(payloadBytes: number): boolean {
     return this.#assemblyMsPerByte * payloadBytes > this.#diskMs
   }

@@ -1,6 +1,9 @@
 import type { RegionId } from '@stratakv/core'
 
-/** A region with this many entries in old files should compact its log, because rewriting them would be expensive. */
+/**
+ * Number of entries in old files at which a region is asked to compact its log instead of being rewritten, because
+ * rewriting would be expensive.
+ */
 export const heavyEntryCount = 32
 /** How many times a region is reported for compaction before its entries are rewritten anyway. */
 const maxReportCount = 9
@@ -16,9 +19,9 @@ export interface PurgeCandidate {
 }
 
 export interface PurgeWatermarks {
-  /** A region with live data in files before this one counts as old. */
+  /** Regions with live data in files below this sequence are candidates for forced log compaction. */
   readonly compactSeq: number
-  /** The purge tries to empty the files up to this one. */
+  /** Live data in files up to this sequence is rewritten, so that those files can be purged. */
   readonly rewriteSeq: number
 }
 

@@ -108,8 +108,8 @@ export class Purger {
     await rewriter.rewriteAppendQueue(skipCleaned(chosen, regions), rewriteSeq)
     await rewriter.sync()
     const deadSeq = Math.min(barrierSeq, append.firstLiveSeq())
-    // These tombstones cover the files purged now. A file that becomes dead later waits, with its tombstones, for the
-    // next purge.
+    // These tombstones cover only the files that are purged now. A file whose data dies later is left, with its
+    // tombstones, to the next purge.
     if (deadSeq > append.firstSeq) await this.#writeTombstones(regions.takeCompactions())
     await this.#purgeTo(append, deadSeq)
   }
@@ -160,7 +160,8 @@ export class Purger {
   }
 
   /**
-   * If the memtables exceed the memory limit, reports the regions with the longest logs until they cover the excess.
+   * If the memtables exceed the memory limit, reports regions for compaction, longest log first, until their combined
+   * memory usage covers the excess.
    */
   #reportLongLogs(regionsToCompact: Set<RegionId>): void {
     const { memoryLimit } = this.#options

@@ -50,7 +50,7 @@ import { WriteQueue } from './write-queue.ts'
 export interface RaftEngineDeps {
   /** The file system that holds the log. The engine does not close it. */
   readonly fileSystem: FileSystem
-  /** Measures durations for metrics. Nothing else depends on it. */
+  /** Used only to measure durations for metrics and for the write pipelining heuristic. */
   readonly clock: Clock
   readonly telemetry?: Telemetry
   readonly listeners?: readonly RaftEngineListener[]

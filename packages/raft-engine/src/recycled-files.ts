@@ -4,7 +4,7 @@ import type { LogFile } from './log-file.ts'
 import type { RaftEngineMetrics } from './metrics.ts'
 import type { SanitizedOptions } from './options.ts'
 
-/** Size of one write when a new file is filled with zeros. */
+/** Maximum size of one write when a new file is filled with zeros. */
 const maxZeroBytes = MiB(16)
 
 interface SpareFile {
@@ -14,21 +14,21 @@ interface SpareFile {
 }
 
 /**
- * The pool of recycled append files (spare files), oldest first. Overwriting existing blocks is cheaper than allocating
- * new ones. A spare file keeps its old name and contents until it is reused. Its stale batches then have the wrong
- * signature, so readers cannot mistake them for new ones; this requires format version 2.
+ * The pool of recycled append files, oldest first. Overwriting existing blocks is cheaper than allocating new ones. A
+ * recycled file keeps its old name and contents until it is reused. Its stale batches then have the wrong signature, so
+ * readers cannot mistake them for new ones; this requires format version 2.
  *
- * After a crash, spare files are recovered as the oldest files of the log. The result is the same, because replay
- * merely starts from an earlier point.
+ * After a crash, recycled files are recovered as the oldest files of the log. The recovered state is the same, because
+ * replay merely starts from an earlier point.
  */
 export class RecycledFiles {
   readonly #fileSystem: FileSystem
   readonly #options: SanitizedOptions
   readonly #metrics: RaftEngineMetrics
   #spare: SpareFile[] = []
-  /** Files older than the spare ones, awaiting removal. */
+  /** Files that were evicted from the pool and await removal. They are older than all pooled files. */
   readonly #pendingRemoval: SpareFile[] = []
-  /** Set while a spare file is being renamed. */
+  /** Set while a recycled file is being renamed. */
   #renaming: Promise<void> | undefined
 
   constructor(fileSystem: FileSystem, options: SanitizedOptions, metrics: RaftEngineMetrics) {
@@ -41,15 +41,15 @@ export class RecycledFiles {
     return this.#spare.length
   }
 
-  /** Maximum number of append files plus spare files: 1.5 times the number that fills the purge threshold. */
+  /** Maximum number of append files plus recycled files: 1.5 times `purgeThreshold / targetFileSize`. */
   get capacity(): number {
     return capacityOf(this.#options.purgeThreshold, this.#options.targetFileSize)
   }
 
   /**
-   * Keeps a purged file as a spare one, or removes it. Removes the oldest spare files if there are too many. Each
-   * removal is durable before the next, so that a crash leaves no gap in the sequences. On failure, retry with the same
-   * file.
+   * Adds a purged file to the pool, or removes it if it cannot be recycled. Evicts the oldest files if the pool is over
+   * capacity. Each removal is durable before the next, so that a crash leaves no sequence gap. On failure, retry with
+   * the same file.
    * @param activeCount number of append files in use
    */
   async retire(file: LogFile, activeCount: number): Promise<void> {
@@ -76,8 +76,8 @@ export class RecycledFiles {
   }
 
   /**
-   * Runs a function that takes a spare file and durably renames it, blocking removals meanwhile. Otherwise a power
-   * failure could leave the spare file under its old name with later files removed, which is a sequence gap.
+   * Runs a function that takes a recycled file and durably renames it, blocking removals meanwhile. Otherwise a power
+   * failure could leave the file under its old name with later files removed, which is a sequence gap.
    */
   async whileRenaming<T>(run: () => Promise<T>): Promise<T> {
     const renamed = run()
@@ -90,8 +90,8 @@ export class RecycledFiles {
   }
 
   /**
-   * Writes a new header to the oldest spare file and renames it to append file `seq`. Must be called within
-   * `whileRenaming`, and the caller must sync the directory. The header is synced before the rename, because a file
+   * Writes a new header to the oldest recycled file and renames it to append file `seq`. Must be called within
+   * `withRenameLock`, and the caller must sync the directory. The header is synced before the rename, because a file
    * with the new name and old contents would appear corrupt.
    */
   async take(seq: number, headerBytes: Uint8Array): Promise<SpareFile | undefined> {
@@ -135,14 +135,14 @@ export class RecycledFiles {
     }
     while (this.#spare.length < wantedCount) {
       const created = await this.#createReserved(nextSeq++)
-      // The disk is full. The log works with fewer spare files, only slower.
+      // The disk is full. Having fewer recycled files only makes writes slower.
       if (created === undefined) break
       this.#spare.push(created)
     }
     this.#metrics.recycledCount(this.#spare.length)
   }
 
-  /** Renames the spare files to reserved files if `prefillForRecycle` is set. Otherwise removes them. */
+  /** Renames the recycled files to reserved files if `prefillForRecycle` is set. Otherwise removes them. */
   async close(): Promise<void> {
     await this.#removePending()
     const spare = this.#spare
@@ -197,7 +197,7 @@ function reservedSeqOf(path: string): number | undefined {
   return name?.kind === 'reserved' ? name.seq : undefined
 }
 
-/** 1.5 times the number of files that fill the limit, as in the Rust engine, whose counts have 32 bits. */
+/** Returns 1.5 times `limitBytes / fileBytes`, capped to 32 bits, as in the Rust engine. */
 function capacityOf(limitBytes: number, fileBytes: number): number {
   return Math.min(2 ** 32 - 1, Math.floor((Math.floor(limitBytes / fileBytes) * 3) / 2))
 }

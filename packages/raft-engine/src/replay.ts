@@ -23,7 +23,7 @@ export class Replay {
   readonly #groups = new Map<number, LocatedBatch[]>()
   readonly #markerFinder = new GroupMarkerFinder()
   readonly #regions: MemTables
-  /** The memtables of the append queue. {@link Replay.finish} merges them over the rewrite queue. */
+  /** The memtables of the append queue. {@link LogReplayer.finish} merges them over the rewrite queue. */
   readonly #appended: MemTables
   readonly #items: ItemReplay
 
@@ -40,7 +40,7 @@ export class Replay {
   }
 
   /**
-   * Replays a batch. If the batch is malformed, does nothing and returns a description of the fault.
+   * Replays a batch. If the batch is malformed, does nothing and returns a description of the error.
    * @throws RaftLogCorruptionError when entries are missing before those of the batch
    */
   batch(file: LogFile, batch: ScannedBatch): string | undefined {
@@ -140,7 +140,8 @@ class ItemReplay implements LogItemVisitor {
       this.#regions.replayRewritten(regionId, this.#block, run)
       return
     }
-    // An append replaces all later entries, in the rewrite queue too. The commands that follow depend on what is left.
+    // An append replaces all entries from its first index on, including those in the rewrite queue. Truncate now,
+    // because later commands act on the remaining entries.
     this.#regions.get(regionId)?.truncateFrom(firstIndex)
     const gap = this.#appended.replayAppended(regionId, this.#block, run)
     if (gap === undefined) return

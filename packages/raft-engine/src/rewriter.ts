@@ -15,7 +15,7 @@ import type { PipeLog } from './pipe-log.ts'
 const maxCopyBytes = KiB(128)
 /** Maximum number of regions in a rewrite batch, because each needs a few bytes even without entries. */
 const maxCopyRegions = 4096
-/** The queue is synced after this many rewritten bytes, to bound the cost of each sync. */
+/** Number of rewritten bytes between syncs. Bounds the cost of each sync. */
 const copySyncBytes = KiB(512)
 /** Maximum number of tombstones in one batch. */
 const maxTombstones = 4096
@@ -25,13 +25,14 @@ export interface RewriterDeps {
   readonly files: FileTable
   readonly regions: MemTables
   readonly blocks: BlockReader
-  /** The rewrite queue. The writer is used for nothing else. */
+  /** The rewrite queue. */
   readonly pipe: PipeLog
   readonly writer: LogBatchWriter
   readonly metrics: RaftEngineMetrics
   /**
-   * Syncs all writes that have been applied to the memtables. Rewritten data reflects those writes. If it survived a
-   * crash that lost such a write, it would hide the older data that is then valid again.
+   * Syncs all writes that have been applied to the memtables. Must be called before a rewrite, because rewritten data
+   * reflects those writes. If a crash lost one of them but kept the rewritten data, that data would hide older data
+   * that has become valid again.
    */
   readonly syncAppended: () => Promise<void>
 }
@@ -148,7 +149,7 @@ export class Rewriter {
     await this.#copy(pending.take())
   }
 
-  /** Writes one batch of whole copies, or of parts that are valid on their own. */
+  /** Writes `plans` as one batch. Each plan must be valid on its own, without an atomic group. */
   async #copy(plans: readonly CopyPlan[]): Promise<void> {
     if (plans.length === 0) return
     const written = await this.#writeParts(plans, undefined)
@@ -289,7 +290,7 @@ export class Rewriter {
   }
 }
 
-/** Copies that will share a batch. */
+/** Accumulates rewrite plans until they fill a batch. */
 class PendingCopies {
   #plans: CopyPlan[] = []
   #bytes = 0

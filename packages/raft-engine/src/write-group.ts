@@ -7,7 +7,7 @@ import type { RaftEngineMetrics } from './metrics.ts'
 import { type LogRange, PendingLogRanges } from './pending-log-ranges.ts'
 
 /**
- * Writes of a group are merged into one batch until it has this many bytes of entries. Larger batches have less overhead and
+ * Maximum size of the entries when several writes are merged into one batch. Larger batches have less overhead and
  * compress better, but reading one entry means reading all entries of its batch.
  */
 const maxMergedEntriesBytes = KiB(64)
@@ -192,7 +192,10 @@ export class WriteGroup {
   }
 }
 
-/** A write's share in its batch. Commands have no payload, but take a few bytes too. */
+/**
+ * Estimates a write's size, in order to apportion a batch's bytes among its writes. Each change adds a fixed overhead,
+ * because commands have no payload.
+ */
 function weightOf({ payloadBytes, changes }: Write): number {
   return payloadBytes + 16 * changes.length
 }

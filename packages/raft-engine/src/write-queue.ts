@@ -18,15 +18,15 @@ import { PipelinePolicy } from './pipeline-policy.ts'
 import type { Poison } from './poison.ts'
 import { type Write, WriteGroup } from './write-group.ts'
 
-/** A group accepts no more writes once it reaches this size, which bounds the wait of later writes. */
+/** Maximum size of a write group; the last write added may exceed it. Bounds the queueing delay of later writes. */
 const maxGroupBytes = MiB(4)
 
 /** Limit for the payload of one write: half of what a batch can hold. It keeps every offset in a file within 32 bits. */
 const maxWriteBytes = GiB(1)
 
 /**
- * Number of microtask ticks that a new group waits for more writes. Callers that were acknowledged together write again
- * within a few ticks of each other, and should share a group again.
+ * Number of microtask ticks that a new group waits for more writes. Callers that were acknowledged together tend to
+ * write again within a few ticks of each other, so waiting lets them share the next group too.
  */
 const gatherTicks = 4
 
@@ -105,8 +105,8 @@ export class WriteQueue {
       if (written !== undefined && !this.#shouldWriteNextNow(written.group)) {
         this.#acknowledge(written)
         written = undefined
-        // The callers that were just acknowledged may write again. If other writes are queued, they should all share a
-        // group. Otherwise the next write starts a new run, which gathers them.
+        // The callers that were just acknowledged may write again. If other writes are queued, wait so that all can
+        // share a group. Otherwise exit: the next write restarts this loop, which begins with the same wait.
         if (this.#next === undefined && this.#waiting.length === 0) break
         await waitForMoreWrites()
       }

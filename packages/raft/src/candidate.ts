@@ -15,7 +15,7 @@ export function stepCandidate(core: RaftCore, message: Message): void {
     case 'append':
     case 'heartbeat':
     case 'snapshot':
-      // The sender leads this term: it won the election.
+      // The sender has won the election for this term.
       core.becomeFollower(message.term, message.from)
       handleLeaderMessage(core, message)
       return

@@ -14,7 +14,7 @@ export interface ConfChangeSingle {
  * - `auto`: a single change takes effect immediately. Several go through a joint configuration, which the leader leaves
  *   automatically.
  * - `implicit`: always through a joint configuration, which the leader leaves automatically.
- * - `explicit`: always through a joint configuration, which lasts until the host proposes an empty change.
+ * - `explicit`: always through a joint configuration, which lasts until the application proposes an empty change.
  */
 export type ConfChangeTransition = 'auto' | 'implicit' | 'explicit'
 
@@ -27,15 +27,16 @@ export interface ConfChange {
 }
 
 /**
- * Encodes and decodes membership changes as the `data` of an entry. The host supplies the codec, because eraftpb and
- * etcd number the change types differently. The core only decodes, to validate each change when it is proposed.
+ * Encodes and decodes membership changes as the `data` of an entry. The application supplies the codec, because eraftpb
+ * and etcd number the change types differently. The Raft core only decodes, to validate each change when it is
+ * proposed.
  */
 export interface ConfChangeCodec {
   /** The `data` of an entry of type `conf-change-v2`. */
   encode(change: ConfChange): Uint8Array
   /**
-   * Decodes an entry of either type. Empty `data` is the empty change: the leader proposes it to leave a joint
-   * configuration.
+   * Decodes a `conf-change` or `conf-change-v2` entry. Empty `data` is the empty change, which the leader proposes to
+   * leave a joint configuration.
    * @throws if the bytes are corrupt
    */
   decode(type: Exclude<EntryType, 'normal'>, data: Uint8Array): ConfChange

@@ -4,8 +4,8 @@ import { is } from '@stratakv/core'
 export type NodeId = number
 
 /**
- * Membership as it is stored. While `votersOutgoing` is not empty the configuration is joint: every decision needs a majority of
- * `voters` and a majority of `votersOutgoing`. All lists are ascending and without duplicates.
+ * The persisted membership of a group. If `votersOutgoing` is not empty, the configuration is joint, and a quorum needs
+ * a majority of both `voters` and `votersOutgoing`. All lists are ascending and without duplicates.
  */
 export interface ConfState {
   readonly voters: readonly NodeId[]

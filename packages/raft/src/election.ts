@@ -3,7 +3,10 @@ import type { Message } from './message.ts'
 import { votersOf } from './quorum/joint.ts'
 import type { RaftCore } from './raft-core.ts'
 
-/** `transfer`: the leader asked this node to take over. Voters then respond even if their leader is still active. */
+/**
+ * The kind of campaign. `transfer` means that the leader asked this node to take over; voters then respond even if
+ * their leader is still active.
+ */
 export type Campaign = 'pre-election' | 'election' | 'transfer'
 
 /** Context of a vote request that belongs to a leadership transfer. */
@@ -88,23 +91,28 @@ export function handleVoteRequest(core: RaftCore, message: Message): void {
   core.vote = from
 }
 
-/** True when this node campaigns for the same term as the sender of a pre-vote, and only this node should continue. */
+/**
+ * Tie-break for `avoidSplitVotes`: true if this node and the sender of a pre-vote campaign for the same term with equal
+ * logs, and this node has the greater id.
+ */
 function outranks({ options, role, id, term, log }: RaftCore, message: Message): boolean {
   if (!options.avoidSplitVotes || role !== 'pre-candidate' || message.term !== term + 1) return false
   return id > message.from && message.logTerm === log.lastTerm && message.index === log.lastIndex
 }
 
 /**
- * Defers this node's own campaign, because it has just granted a pre-vote. The timeout is capped, so that a node which
- * keeps requesting votes but never receives the responses cannot block this one indefinitely.
+ * Defers this node's own campaign, because it has just granted a pre-vote. The timeout is set to its maximum instead of
+ * being restarted, so that a node which keeps requesting votes but never receives the responses cannot block this node
+ * indefinitely.
  */
 function deferCampaign(core: RaftCore): void {
   core.electionTimeout = 2 * core.options.electionTicks
 }
 
 /**
- * Must be called on each tick of a pre-candidate. Resends the pre-vote to voters that have not responded: they may have
- * ignored it because their leader's lease had not expired. Otherwise the node would wait for another election timeout.
+ * Must be called on each tick of a pre-candidate. Resends the pre-vote to voters that have not responded, because they
+ * may have ignored it while their leader's lease was still valid. Otherwise the node would wait for another election
+ * timeout.
  */
 export function resendPreVote(core: RaftCore): void {
   const { options, electionElapsed, log, votes } = core
@@ -121,7 +129,7 @@ export function formatVote(core: RaftCore, { type, from, logTerm, index }: Messa
   return `${core.name} [logterm: ${log.lastTerm}, index: ${log.lastIndex}, vote: ${formatId(vote)}] ${verb} ${formatId(from)} [logterm: ${logTerm}, index: ${index}] at term ${term}`
 }
 
-/** True when a committed membership change is not applied yet. The node would campaign among the old members. */
+/** True if a committed membership change is not applied yet. A campaign would then use an outdated configuration. */
 function hasUnappliedConfChange({ log }: RaftCore): boolean {
   if (log.applied >= log.committed) return false
   let isFound = false

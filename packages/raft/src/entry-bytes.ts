@@ -25,7 +25,10 @@ export function payloadBytes(entries: readonly Pick<Entry, 'data'>[]): number {
   return bytes
 }
 
-/** The first entries that fit into `maxBytes` together. The first entry is always included, even if it is larger. */
+/**
+ * Returns the longest prefix of `entries` that fits into `maxBytes`. The first entry is always included, even if it is
+ * larger.
+ */
 export function limitEntries(entries: readonly Entry[], maxBytes: number): readonly Entry[] {
   checkArgument('entries', entries, is.array)
   checkArgument('maxBytes', maxBytes, is.anyNumber)

@@ -16,7 +16,7 @@ export interface Entry {
   readonly context: Uint8Array
 }
 
-/** What a caller proposes: an entry before it has a term and an index. */
+/** A proposed entry, before it is assigned a term and an index. */
 export type Proposal = Pick<Entry, 'type' | 'data' | 'context'>
 
 export const entryTypeCheck = is.keyOf<EntryType>({ normal: true, 'conf-change': true, 'conf-change-v2': true })

@@ -12,7 +12,7 @@ export class RaftProposalDroppedError extends StrataError {
   }
 }
 
-/** The host passed a message to `step` that only the node itself may create. */
+/** The application passed a local message type to `step`. Only the node itself may create those. */
 export class RaftLocalMessageError extends StrataError {
   readonly code = 'RAFT_LOCAL_MESSAGE'
   readonly type: MessageType

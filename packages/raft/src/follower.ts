@@ -56,8 +56,8 @@ function forward(core: RaftCore, message: Message, what: string): boolean {
     return false
   }
   const { type, from, entries, context } = message
-  // The forwarded message keeps its sender: responses to reads go there, and a leadership transfer names its target in
-  // `from`.
+  // The forwarded message keeps its original `from`, because read responses are sent to that node and a leader
+  // transfer names its target there.
   const term = type === 'transfer-leader' ? core.term : 0
   core.messages.push(newMessage(type, core.leader, from === 0 ? core.id : from, term, { entries, context }))
   return true
@@ -92,7 +92,8 @@ function appendEntries(core: RaftCore, { from, index, logTerm, entries, commit }
   core.debug(() => {
     return `${core.name} [logterm: ${log.termOrZero(index)}, index: ${index}] rejected MsgApp [logterm: ${logTerm}, index: ${index}] from ${formatId(from)}`
   })
-  // A hint where the logs may agree: the last entry here, up to `index`, whose term is not above the leader's term at `index`.
+  // Send a rejection hint: the last local entry at or below `index` whose term is not above the leader's term at
+  // `index`. The logs can match only up to that entry.
   const hint = log.findConflictByTerm(Math.min(index, log.lastIndex), logTerm)
   respond(core, 'append-response', from, { index, reject: true, rejectHint: hint.index, logTerm: hint.term })
 }
@@ -104,18 +105,19 @@ function restoreSnapshot(core: RaftCore, { from, snapshot }: Message): void {
   core.info(() => {
     return `${core.name} [commit: ${log.committed}] ${isRestored ? 'restored' : 'ignored'} snapshot ${formatSnapshot(snapshot)}`
   })
-  // The leader would ignore further snapshot requests after an acknowledgement.
+  // Do not acknowledge while a snapshot is still needed, because the leader would then ignore further snapshot
+  // requests.
   if (core.needsSnapshot) return
   respond(core, 'append-response', from, { index: isRestored ? log.lastIndex : log.committed })
 }
 
-/** False when the node does not need the snapshot. */
+/** Restores the log and the configuration from a snapshot. Returns false if the snapshot is ignored. */
 function restore(core: RaftCore, snapshot: Snapshot): boolean {
   const { log } = core
   const { index, term, confState } = snapshot
   if (index < log.committed || (index === log.committed && !core.needsSnapshot)) return false
   const { voters, learners, votersOutgoing } = confState
-  // `learnersNext` need not be searched: all of it is in `votersOutgoing` too.
+  // `learnersNext` need not be searched, because it is a subset of `votersOutgoing`.
   if (![...voters, ...learners, ...votersOutgoing].includes(core.id)) {
     core.logAt('warn', () => {
       return `${core.name} attempted to restore snapshot but it is not in the ConfState ${formatConfState(confState)}; should never happen`

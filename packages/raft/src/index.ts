@@ -1,8 +1,8 @@
 /**
- * The Raft consensus algorithm for one group, as a state machine. The application that embeds it (the host) passes in
- * ticks, messages and proposals, and gets back what it has to write, send and apply. The package itself does no I/O.
+ * The Raft consensus algorithm for one group, as a state machine. The application passes in ticks, messages and
+ * proposals, and gets back what it has to persist, send and apply. The package itself does no I/O.
  *
- * There are three kinds of node. They differ in how the host reports that something is durable: {@link SyncNode},
+ * There are three kinds of node, which differ in how the application reports persistence: {@link SyncNode},
  * {@link AsyncStorageNode} and {@link AsyncReadyNode}.
  *
  * @packageDocumentation

@@ -88,7 +88,9 @@ export function propose(core: RaftCore, proposals: readonly Proposal[]): void {
   broadcastAppend(core)
 }
 
-/** If the membership change is not allowed now, returns an empty entry to take its place. */
+/**
+ * Returns the proposal unchanged, or an empty entry in its place if it is a membership change that is not allowed now.
+ */
 function withAllowedChange(core: RaftCore, proposal: Proposal, index: number): Proposal {
   if (proposal.type === 'normal') return proposal
   const change = core.confChanges.decode(proposal.type, proposal.data)
@@ -123,10 +125,10 @@ function checkQuorum(core: RaftCore): void {
 }
 
 function handleSnapshotRequest(core: RaftCore, progress: Progress, { from, requestSnapshot }: Message): void {
-  // A follower that has acknowledged the index has its snapshot, so the request is stale.
+  // The request is stale if a snapshot is in flight or the follower has already acknowledged the requested index.
   if (progress.state === 'snapshot' || progress.match >= requestSnapshot) return
   if (sendSnapshot(core, from, progress)) return
-  // The probe after the next heartbeat makes the follower repeat its request.
+  // No snapshot is available yet. The probe after the next heartbeat makes the follower repeat its request.
   progress.becomeProbe()
   progress.isFlowPaused = true
 }
@@ -136,7 +138,8 @@ function handleAppendRejected(core: RaftCore, progress: Progress, message: Messa
   core.debug(() => {
     return `${core.name} received ${messageName(type)}(rejected, hint: (index ${rejectHint}, term ${logTerm})) from ${formatId(from)} for index ${index}`
   })
-  // The hint lets both sides skip whole terms: finding the common part takes at most one probe per term, not one per entry.
+  // The hint lets both sides skip whole terms, so finding the last matching entry takes at most one probe per term
+  // instead of one per entry.
   const hint = logTerm > 0 ? core.log.findConflictByTerm(rejectHint, logTerm).index : rejectHint
   if (!progress.reject(index, hint)) return
   core.debug(() => `${core.name} decreased progress of ${formatId(from)} to [${formatProgress(progress)}]`)
@@ -155,7 +158,7 @@ function handleAppendAccepted(core: RaftCore, progress: Progress, { from, index 
     core.debug(() => {
       return `${core.name} recovered from needing snapshot, resumed sending replication messages to ${formatId(from)} [${formatProgress(progress)}]`
     })
-    // The same two steps as in etcd's raft.
+    // Go through the probe state to reach replicate, as etcd's raft does.
     progress.becomeProbe()
     progress.becomeReplicate()
   }

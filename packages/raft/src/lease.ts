@@ -3,11 +3,11 @@ import { checkArgument, type Instant, is, type Term } from '@stratakv/core'
 /**
  * The leader lease: the period in which a leader may serve reads locally. No other leader can be elected during it,
  * because voters that have received a message from the leader ignore candidates for an election timeout (check-quorum),
- * which is at least one tick longer than the lease. The lease is measured from before the message that a quorum
- * acknowledged was sent. (Raft dissertation, section 6.4.1.)
+ * which is at least one tick longer than the lease. The lease starts at the send time of the message that a quorum
+ * acknowledged. (Raft dissertation, section 6.4.1.)
  *
- * A leader transfer breaks that guarantee: `timeout-now` makes a voter campaign immediately, and may arrive late. Once
- * it is sent, the leader has no lease for the rest of the term.
+ * A leader transfer breaks that guarantee, because `timeout-now` makes a voter campaign immediately and may arrive
+ * late. Once it is sent, the leader has no lease for the rest of the term.
  */
 export class Lease {
   readonly #durationMs: number

@@ -16,8 +16,8 @@ function entersJoint({ transition, changes }: ConfChange): boolean {
 }
 
 /**
- * Makes a committed membership change take effect.
- * @throws RaftMembershipError when the change is not possible; nothing has changed then
+ * Applies a committed membership change.
+ * @throws RaftMembershipError if the change is invalid; the configuration is then unchanged
  */
 export function applyConfChange(core: RaftCore, change: ConfChange): ConfState {
   const { changer, members } = core
@@ -36,13 +36,13 @@ export function switchMembers(core: RaftCore, members: Members): ConfState {
   if (core.role !== 'leader') return state
   const own = core.progress(core.id)
   if (own === undefined || own.isLearner) {
-    // By default the node stays leader, without counting itself, until another is elected, so that the others learn of
-    // this change.
+    // By default a removed leader keeps leading, without counting toward the quorum, until another leader is elected.
+    // This lets the other nodes learn of the change.
     if (core.options.stepDownOnRemoval) core.becomeFollower(core.term, 0)
     return state
   }
   if (state.voters.length === 0) return state
-  // With fewer voters, more entries may have a majority. If not, new members still need the log.
+  // With fewer voters, more entries may be committed. Otherwise probe the members, because new ones need the log.
   if (core.maybeCommit()) broadcastAppend(core)
   else for (const id of core.memberIds) if (id !== core.id) sendAppend(core, id, false)
   if (core.transferee !== 0 && !isVoter(membership.voters, core.transferee)) core.transferee = 0

@@ -15,11 +15,14 @@ export interface Snapshot {
   readonly index: LogIndex
   readonly term: Term
   readonly confState: ConfState
-  /** Opaque data of the host. */
+  /** Opaque application data. */
   readonly data: Uint8Array
 }
 
-/** Messages between nodes; some of them can also come from the host. The transport maps these names to numbers on the wire. */
+/**
+ * Messages between nodes. The application can also step some of them locally. The transport maps these names to numbers
+ * on the wire.
+ */
 export type PeerMessageType =
   | 'append'
   | 'append-response'
@@ -43,7 +46,7 @@ export type StorageMessageType =
   | 'storage-apply'
   | 'storage-apply-response'
 
-/** Messages that a node or its host sends to the same node. */
+/** Messages that a node or the application steps locally. They are never sent to another node. */
 export type LocalMessageType = 'hup' | 'beat' | 'unreachable' | 'snapshot-status' | 'check-quorum' | 'forget-leader'
 
 export type MessageType = PeerMessageType | StorageMessageType | LocalMessageType
@@ -58,7 +61,7 @@ export interface Message {
   readonly from: NodeId
   /** 0 in local messages and in forwarded requests, which have no term. */
   readonly term: Term
-  /** Term of the entry at `index`; in a rejected append, of the entry at `rejectHint`. */
+  /** Term of the entry at `index`. In an append rejection, the term of the entry at `rejectHint`. */
   readonly logTerm: Term
   readonly index: LogIndex
   readonly entries: readonly Entry[]
@@ -73,7 +76,8 @@ export interface Message {
   /** In a rejected append: the sender needs a snapshot at this index or later. Otherwise 0. See `RaftOptions.needsSnapshot`. */
   readonly requestSnapshot: LogIndex
   /**
-   * In a vote request: marks a leader transfer. In a heartbeat and its response: identifies the reads that wait for it.
+   * In a vote request: marks a leader transfer. In a heartbeat and its response: identifies the pending ReadIndex
+   * requests that the heartbeat confirms.
    */
   readonly context: Uint8Array
   /** In a storage message: messages to deliver when the storage has done its work. */
@@ -168,7 +172,10 @@ const noResponses: readonly Message[] = []
 
 const noBytes = new Uint8Array(0)
 
-/** Creates a message to a node from itself or its host. `from` names the node that the message is about, by default `id`. */
+/**
+ * Creates a local message for the node `id`. `fields.from` names the node that the message is about, and defaults to
+ * `id`.
+ */
 export function newLocalMessage(type: MessageType, id: NodeId, fields: Partial<Message> = {}): Message {
   return newMessage(type, id, fields.from ?? id, 0, fields)
 }

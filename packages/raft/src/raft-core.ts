@@ -46,7 +46,7 @@ export class RaftCore {
   role: RaftRole = 'follower'
   /** 0 when no leader is known. */
   leader: NodeId = 0
-  /** `RaftOptions.needsSnapshot`, until a snapshot is accepted. */
+  /** Initialized from `RaftOptions.needsSnapshot`, and cleared when a snapshot is accepted. */
   needsSnapshot: boolean
   members: Members
   /** Ids of all members, ascending. */
@@ -62,8 +62,8 @@ export class RaftCore {
   readonly votes = new Map<NodeId, boolean>()
   reads = new ReadIndexes()
   /**
-   * Reads that arrived before the leader had committed an entry of its own term. They wait, because it does not know
-   * the commit index yet.
+   * ReadIndex requests that arrived before the leader had committed an entry of its own term. They are deferred,
+   * because the leader does not know the true commit index yet.
    */
   pendingReadIndexMessages: Message[] = []
   electionElapsed = 0
@@ -111,7 +111,7 @@ export class RaftCore {
     this.memberIds = ascending(members.progress.keys())
   }
 
-  /** True when this node may become leader: it is a voter, and no snapshot is needed or waits to be stored. */
+  /** True if this node may become leader: it is a voter, needs no snapshot, and has no unstable snapshot. */
   get isPromotable(): boolean {
     const own = this.progress(this.id)
     return own !== undefined && !own.isLearner && !this.needsSnapshot && this.log.unstable.snapshot === undefined
@@ -179,7 +179,8 @@ export class RaftCore {
     const own = this.progress(this.id)!
     own.becomeReplicate()
     own.isRecentlyActive = true
-    // One of the uncommitted entries may be a membership change. No other may be proposed before they are applied.
+    // One of the uncommitted entries may be a membership change, so no new membership change may be proposed until
+    // they are applied.
     this.pendingConfIndex = this.log.lastIndex
     const isAccepted = this.appendProposals([{ type: 'normal', data: noBytes, context: noBytes }])
     assert(isAccepted, 'an empty entry is always accepted')
@@ -213,7 +214,7 @@ export class RaftCore {
     this.pendingReadIndexMessages = []
   }
 
-  /** Records the vote of node `id`, if it is the first in this election, and returns the tally. */
+  /** Records the vote of node `id`, unless it has already voted in this election, and returns the tally. */
   recordVote(id: NodeId, isGranted: boolean): { granted: number; rejected: number; result: VoteResult } {
     if (!this.votes.has(id)) this.votes.set(id, isGranted)
     let granted = 0
@@ -242,8 +243,8 @@ export class RaftCore {
   appendProposals(proposals: readonly Proposal[]): boolean {
     const bytes = payloadBytes(proposals)
     const { maxUncommittedBytes } = this.options
-    // With nothing uncommitted, a proposal of any size is accepted; otherwise a large one never could be. Empty
-    // proposals are always accepted.
+    // If nothing is uncommitted, a proposal of any size is accepted, so that an oversized proposal is not blocked
+    // forever. Empty proposals are always accepted.
     if (this.uncommittedBytes > 0 && bytes > 0 && this.uncommittedBytes + bytes > maxUncommittedBytes) {
       this.logAt('warn', () => {
         return `${this.name} appending new entries to log would exceed uncommitted entry size limit; dropping proposal`
@@ -259,8 +260,8 @@ export class RaftCore {
   }
 
   /**
-   * On a leader: commits what a majority of the voters has, if that ends with an entry of this term. Returns whether the commit
-   * index has grown.
+   * On a leader: advances the commit index to the quorum's match index, if that entry is from the current term. Returns
+   * whether the commit index advanced.
    */
   maybeCommit(): boolean {
     const index = jointCommitted(this.voters, (id) => this.progress(id)?.match)
@@ -272,7 +273,7 @@ export class RaftCore {
     return this.log.termOrZero(this.log.committed) === this.term
   }
 
-  /** The host has applied entries with this much payload. */
+  /** Subtracts the payload size of applied entries from `uncommittedBytes`. */
   releaseUncommitted(bytes: number): void {
     // Entries of earlier terms were never counted.
     this.uncommittedBytes = Math.max(0, this.uncommittedBytes - bytes)

@@ -4,7 +4,7 @@ import type { NodeId } from './conf-state.ts'
 import { type RaftLogger, raftLoggerCheck, silentLogger } from './logger.ts'
 import { type RaftStorage, raftStorageCheck } from './storage.ts'
 
-/** What a node needs from its host. */
+/** The dependencies that the application supplies to a node. */
 export interface RaftDeps {
   readonly storage: RaftStorage
   readonly confChanges: ConfChangeCodec
@@ -13,7 +13,7 @@ export interface RaftDeps {
   readonly logger?: RaftLogger
 }
 
-/** Tuning of a node. Sizes count encoded entries (`entryBytes`), unless they say payload. */
+/** Configuration of a node. Sizes count encoded entries (`entryBytes`), unless they are described as payload sizes. */
 export interface RaftOptions {
   readonly id: NodeId
   /**
@@ -24,22 +24,25 @@ export interface RaftOptions {
   /** Ticks between the heartbeats of a leader. Must be less than `electionTicks`. */
   readonly heartbeatTicks: number
   /**
-   * Index of the last entry that the host has applied already. Entries up to it are not handed out again. Default: the entry
-   * before the first stored one.
+   * Index of the last entry that the application has already applied. Entries up to it are not returned again. Default:
+   * the entry before the first stored one.
    */
   readonly applied?: LogIndex
-  /** Limit for the entries of one append. 0 sends one entry per message. Default: no limit. */
+  /** Maximum size of the entries in one append. 0 sends one entry per message. Default: no limit. */
   readonly maxMessageBytes?: number
-  /** Limit for committed entries that are handed out and not applied yet. Default: the same as `maxMessageBytes`. */
+  /**
+   * Maximum size of the committed entries that have been returned in a Ready but not applied yet. Default: the same as
+   * `maxMessageBytes`.
+   */
   readonly maxApplyingBytes?: number
   /**
-   * Limit for the payload of entries that a leader has accepted but not applied. Above it, proposals are dropped.
+   * Maximum payload size of the entries that a leader has accepted but not applied. Above it, proposals are dropped.
    * Default: no limit.
    */
   readonly maxUncommittedBytes?: number
-  /** Number of appends to one follower that may be unacknowledged. Default: no limit. */
+  /** Maximum number of unacknowledged appends to one follower. Default: no limit. */
   readonly maxInflightCount?: number
-  /** Payload of the unacknowledged appends to one follower. Default: no limit. */
+  /** Maximum payload size of the unacknowledged appends to one follower. Default: no limit. */
   readonly maxInflightBytes?: number
   /**
    * A leader steps down if a quorum has been inactive for an election timeout, and followers ignore candidates while
@@ -64,8 +67,8 @@ export interface RaftOptions {
    */
   readonly stepDownOnRemoval?: boolean
   /**
-   * Accepts every membership change, even if the current configuration does not allow it. For hosts that validate
-   * changes themselves. Default: false.
+   * Accepts every membership change, even if the current configuration does not allow it. For applications that
+   * validate changes themselves. Default: false.
    */
   readonly disableConfChangeValidation?: boolean
   /** Followers report their commit index in their responses, as in raft-rs. Region merge needs it. Default: false. */
@@ -86,8 +89,9 @@ export interface RaftOptions {
    */
   readonly avoidSplitVotes?: boolean
   /**
-   * The host could not apply the snapshot at which its empty log begins, and never acknowledged it. Until a snapshot at that index or later
-   * arrives, the node requests one instead of accepting entries. It votes, but does not campaign. (raft-rs: `request_snapshot`.) Default: false.
+   * Set if the application could not apply the snapshot at which its empty log begins, and never acknowledged that
+   * snapshot. Until a snapshot at that index or later arrives, the node requests one instead of accepting entries. It
+   * votes, but does not campaign. (raft-rs: `request_snapshot`.) Default: false.
    */
   readonly needsSnapshot?: boolean
 }

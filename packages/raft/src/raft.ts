@@ -103,24 +103,30 @@ export class Raft {
     else stepCandidate(core, message)
   }
 
-  /** The host has applied these committed entries. */
+  /** Records that the application has applied these committed entries. */
   appliedEntries(entries: readonly Entry[]): void {
     this.appliedTo(entries.at(-1)!.index, entriesBytes(entries), payloadBytes(entries))
   }
 
-  /** The host has applied the entries up to `index`: `bytes` encoded bytes in all, of which `payload` bytes are payload. */
+  /**
+   * Records that the application has applied the entries up to `index`. `bytes` is their encoded size and `payload`
+   * their payload size.
+   */
   appliedTo(index: LogIndex, bytes: number, payload: number): void {
     this.#applied(index, bytes)
     this.core.releaseUncommitted(payload)
   }
 
-  /** The host has stored and applied the received snapshot. */
+  /** Records that the application has persisted and applied the received snapshot. */
   appliedSnapshot(index: LogIndex): void {
     this.core.log.unstable.stableSnapshotTo(index)
     this.#applied(index, 0)
   }
 
-  /** The host applies a committed membership change, and only now does it take effect. @throws RaftMembershipError */
+  /**
+   * Applies a committed membership change. A change takes effect only when the application calls this. @throws
+   * RaftMembershipError
+   */
   applyConfChange(change: ConfChange): ConfState {
     return applyConfChange(this.core, change)
   }
@@ -164,7 +170,7 @@ export class Raft {
       })
       return false
     }
-    // The term of a pre-vote may never begin, so this node does not adopt it.
+    // A pre-vote carries a future term that may never begin, so this node does not adopt it.
     if (type === 'pre-vote' || (type === 'pre-vote-response' && !reject)) return true
     core.info(() => {
       return `${core.name} [term: ${core.term}] received a ${messageName(type)} message with higher term from ${formatId(from)} [term: ${term}]`
@@ -179,14 +185,15 @@ export class Raft {
     const { type, term, from, index, snapshot } = message
     const { checkQuorum, preVote } = core.options
     if ((checkQuorum || preVote) && (type === 'heartbeat' || type === 'append')) {
-      // The sender leads an older term and would never learn of this one, because other nodes ignore this node's
-      // campaigns. The response carries the new term and makes it step down.
+      // The sender is the leader of an older term. It would never learn of the newer term otherwise, because other
+      // nodes ignore this node's campaigns. The response carries the new term and makes the sender step down.
       core.send('append-response', from)
     } else if (type === 'pre-vote') {
       core.info(() => formatVote(core, message, 'rejected'))
       core.send('pre-vote-response', from, { term: core.term, reject: true })
     } else if (type === 'storage-append-response') {
-      // Entries that were written in an older term may have been replaced since by others that are not durable. Only the snapshot counts.
+      // Entries written in an older term may since have been replaced by entries that are not durable. Only the
+      // snapshot acknowledgement is still valid.
       if (index > 0) {
         core.info(() => {
           return `${core.name} [term: ${core.term}] ignored entry appends from a ${messageName(type)} message with lower term [term: ${term}]`

@@ -3,7 +3,7 @@ import type { NodeId } from './conf-state.ts'
 import type { Message } from './message.ts'
 import { type JointVoters, jointCommitted } from './quorum/joint.ts'
 
-/** A read that waits until a majority has confirmed that this node still leads. */
+/** A ReadIndex request that waits for a quorum to confirm that this node is still the leader. */
 export interface PendingRead {
   readonly request: Message
   /** The leader's commit index when the read arrived. The reader must have applied it. */
@@ -11,8 +11,9 @@ export interface PendingRead {
 }
 
 /**
- * The waiting reads of a leader, in the order of arrival. They are numbered. Each heartbeat carries the number of the
- * newest read, and a response to it confirms that read and all before it. (Raft dissertation, section 6.4.)
+ * A leader's pending ReadIndex requests, numbered in order of arrival (etcd's `readOnly`). Each heartbeat carries the
+ * number of the newest read, and a response to it confirms that read and all earlier ones. (Raft dissertation, section
+ * 6.4.)
  */
 export class ReadIndexes {
   #pending: PendingRead[] = []
@@ -24,7 +25,7 @@ export class ReadIndexes {
     this.#pending.push({ request, index })
   }
 
-  /** The number of the newest read, to be sent with heartbeats. Empty when no read waits. */
+  /** The heartbeat context, which encodes the number of the newest read. Empty if no read is pending. */
   get context(): Uint8Array {
     if (this.#pending.length === 0) return noContext
     const context = new Uint8Array(8)
@@ -36,7 +37,8 @@ export class ReadIndexes {
   }
 
   /**
-   * The node `id` has acknowledged a heartbeat with this context. Returns the reads that a majority has now confirmed.
+   * Records that the node `id` has acknowledged a heartbeat with this context. Returns the reads that a quorum has now
+   * confirmed.
    */
   acknowledge(id: NodeId, context: Uint8Array, voters: JointVoters): readonly PendingRead[] {
     if (context.length !== 8) return []

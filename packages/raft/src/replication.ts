@@ -46,8 +46,9 @@ export function broadcastCommit(core: RaftCore): void {
 }
 
 /**
- * True if a new commit index needs no message of its own: either the follower still has entries to acknowledge, which
- * triggers this check again, or it knows of every urgent commit.
+ * True if a new commit index need not be sent to the follower in a message of its own. That is the case if the follower
+ * still has entries to acknowledge, because its acknowledgement triggers this check again, or if it has already been
+ * sent every expedited commit.
  */
 export function canDeferCommit({ options, log, urgentIndex }: RaftCore, progress: Progress): boolean {
   if (!options.skipBroadcastCommit || progress.state !== 'replicate') return false

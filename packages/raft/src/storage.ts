@@ -4,9 +4,9 @@ import type { Entry } from './entry.ts'
 import type { HardState, Snapshot } from './message.ts'
 
 /**
- * How a node reads its stored log and state. All calls are synchronous: an entry that is not in memory throws
- * {@link RaftUnavailableError}, and the node retries later. The log has the entries `[firstIndex, lastIndex]`, and the
- * term of the entry before them.
+ * The interface through which a node reads its stored log and state. All calls are synchronous. Reading an entry that
+ * is not in memory throws {@link RaftUnavailableError}, and the node retries later. The log holds the entries
+ * `[firstIndex, lastIndex]`, and the term of the entry before them.
  */
 export interface RaftStorage {
   initialState(): { readonly hardState: HardState; readonly confState: ConfState }
@@ -24,7 +24,7 @@ export interface RaftStorage {
   snapshot(): Snapshot
 }
 
-/** The entries were compacted. Only a snapshot has their effects. */
+/** The requested entries were compacted. A follower that needs them must receive a snapshot. */
 export class RaftCompactedError extends StrataError {
   readonly code = 'RAFT_COMPACTED'
   constructor(index: LogIndex, firstIndex: LogIndex) {

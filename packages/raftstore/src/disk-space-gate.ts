@@ -2,19 +2,22 @@ import { checkArgument, GiB, is, type Modify } from '@stratakv/core'
 
 export interface DiskSpaceGateOptions {
   /**
-   * `storage.reserve-space`: below this much free space new data is rejected, so that the store can still finish
-   * transactions, delete and compact. 0 disables the gate. A function is called for each write, so the reserve can
-   * change at run time.
+   * `storage.reserve-space`. Below this much free space, writes that add data are rejected, so that the store can still
+   * finish transactions, delete and compact. 0 disables the check. If this is a function, it is called for each write,
+   * so the reserve can change at run time.
    */
   readonly reserveBytes: number | (() => number)
   /**
-   * How many copies of a write initially occupy the disk. Default: 3, for the Raft log, the engine's WAL and an SST
-   * file. The first two are reclaimed later.
+   * Number of copies of a write that initially occupy the disk. Default: 3, for the Raft log, the engine's WAL and an
+   * SST file. The first two are reclaimed later.
    */
   readonly copyCount?: number
 }
 
-/** A disk that writes 1 GiB/s fills this much between two free-space reports, which arrive once a second. */
+/**
+ * Minimum free space for `hasDiskHeadroom`: the amount that a 1 GiB/s disk can write between two free-space reports,
+ * which arrive once a second.
+ */
 const minHeadroomBytes = GiB(1)
 
 const diskSpaceGateOptionsCheck = is.object<DiskSpaceGateOptions>({
@@ -24,11 +27,13 @@ const diskSpaceGateOptionsCheck = is.object<DiskSpaceGateOptions>({
 export const diskSpaceGateCheck = is.implementing('DiskSpaceGate', 'recordWrite', 'report')
 
 /**
- * Decides which writes a nearly full disk still accepts. It does no I/O: its owner reports the free space periodically.
- * The gate counts the bytes written between reports, because a fast disk can fill the reserve within a second.
+ * Decides which writes are still accepted when the disk is almost full. It does no I/O; its owner reports the free
+ * space periodically. The guard counts the bytes written between reports, because a fast disk can fill the reserve
+ * within a second.
  *
  * Writes that add data (puts to CF default or lock: raw values, prewrites) are rejected, and so are one-phase commits
- * of values. Writes that finish transactions or free space (commit and rollback records, deletes, range deletes) pass.
+ * of values. Writes that finish transactions or free space (commit and rollback records, deletes, range deletes) are
+ * allowed.
  */
 export class DiskSpaceGate {
   readonly #reserve: () => number
@@ -42,13 +47,13 @@ export class DiskSpaceGate {
     this.#copyCount = options.copyCount ?? 3
   }
 
-  /** Counts a write that is about to go to the disk. */
+  /** Subtracts a write that is about to be issued from the estimated free space. */
   recordWrite(sizeBytes: number): void {
     checkArgument('sizeBytes', sizeBytes, is.anyNumber)
     this.#availableBytes -= sizeBytes * this.#copyCount
   }
 
-  /** `availableBytes`: what the file system reports as free for this process. */
+  /** Updates the free space. `availableBytes` is what the file system reports as available to this process. */
   report(availableBytes: number): void {
     checkArgument('availableBytes', availableBytes, is.anyNumber)
     this.#availableBytes = availableBytes
@@ -68,7 +73,10 @@ export class DiskSpaceGate {
     return this.#availableBytes >= minHeadroomBytes
   }
 
-  /** The reason to reject these changes; `undefined` if they pass. @param addsData see `KvContext.addsData` */
+  /**
+   * Returns the reason to reject these changes, or `undefined` if they are allowed. @param addsData see
+   * `KvContext.addsData`
+   */
   rejectionReason(changes: readonly Modify[], addsData = false): string | undefined {
     checkArgument('changes', changes, is.array)
     if (!this.isLow) return undefined

@@ -37,7 +37,7 @@ export class ApiVersionSwitchError extends StrataError {
   readonly code = 'RAFTSTORE_API_VERSION_SWITCH'
   readonly from: ApiVersionName
   readonly to: ApiVersionName
-  /** A key that only `from` can read. */
+  /** A stored key that is valid only under the API version `from`. */
   readonly key: Uint8Array
   constructor(from: ApiVersionName, to: ApiVersionName, key: Uint8Array) {
     super(`${switchErrorMessage(from, to)} "${toHex(key)}"`)
@@ -84,8 +84,8 @@ export class RaftLogLostError extends StrataError {
 }
 
 /**
- * A replica's data differs from its leader's at the same log index. The cause is a bug, a faulty disk, or an external
- * write.
+ * A replica's data differs from its leader's at the same log index. The cause is a bug, a faulty disk, or a write that
+ * bypassed Raft.
  */
 export class InconsistentReplicaError extends StrataError {
   readonly code = 'RAFTSTORE_INCONSISTENT_REPLICA'
@@ -124,7 +124,10 @@ export class SenderMismatchError extends StrataError {
   }
 }
 
-/** The Raft log and the data belong to two different stores, because directories were swapped. Nothing was changed. */
+/**
+ * The Raft log and the data belong to two different stores, for example because directories were swapped. Neither was
+ * modified.
+ */
 export class RaftLogMismatchError extends StrataError {
   readonly code = 'RAFTSTORE_LOG_MISMATCH'
   readonly storeId: StoreId

@@ -7,7 +7,7 @@ import { assert, checkArgument, checkBytes, is, type RegionId } from '@stratakv/
  *   01 02                      region prepared for bootstrap CF default
  *   01 02 <region u64be> 03    raft apply state             CF raft
  *   01 03 <region u64be> 01    region local state           CF raft
- *   01 03 <region u64be> 7f    epoch last restored          CF raft, StrataKV only
+ *   01 03 <region u64be> 7f    epoch of the last snapshot   CF raft, StrataKV only
  *   7a ('z') <logical key>     data                         CF default, lock, write
  */
 const localPrefix = 0x01
@@ -20,9 +20,11 @@ const dataPrefix = 0x7a
 
 /** Key of the store ident, in CF default. */
 export const storeIdentKey: Uint8Array = Uint8Array.of(localPrefix, 0x01)
-/** Exists only from preparing the first region until PD has confirmed the bootstrap. In CF default. */
+/**
+ * Key of the first region while bootstrap is in progress, in CF default. It is deleted when PD confirms the bootstrap.
+ */
 export const prepareBootstrapKey: Uint8Array = Uint8Array.of(localPrefix, 0x02)
-/** First key that holds data, in any data column family. */
+/** Inclusive lower bound of all data keys, in any data column family. */
 export const dataMinKey: Uint8Array = Uint8Array.of(dataPrefix)
 /** Exclusive upper bound of all data keys. */
 export const dataMaxKey: Uint8Array = Uint8Array.of(dataPrefix + 1)
@@ -30,7 +32,7 @@ export const dataMaxKey: Uint8Array = Uint8Array.of(dataPrefix + 1)
 export const regionStatesStart: Uint8Array = Uint8Array.of(localPrefix, regionMetaPrefix)
 export const regionStatesEnd: Uint8Array = Uint8Array.of(localPrefix, regionMetaPrefix + 1)
 
-/** Length of a local key that names a region: two prefix bytes, the id, one suffix byte. */
+/** Length of a per-region local key: two prefix bytes, the region id and one suffix byte. */
 const regionKeyLength = 11
 
 function regionKey(kind: number, regionId: RegionId, suffix: number): Uint8Array {
@@ -56,7 +58,10 @@ export const applyStateKey = (regionId: RegionId): Uint8Array => {
   return regionKey(regionRaftPrefix, regionId, applyStateSuffix)
 }
 
-/** True for keys built by {@link regionStateKey}. The range between the bounds also holds other kinds of key. */
+/**
+ * True for keys built by {@link regionStateKey}. The range `[regionStatesStart, regionStatesEnd)` also holds other
+ * kinds of key.
+ */
 export function isRegionStateKey(key: Uint8Array): boolean {
   return (
     key.length === regionKeyLength &&
@@ -66,7 +71,7 @@ export function isRegionStateKey(key: Uint8Array): boolean {
   )
 }
 
-/** The physical form of a logical key. */
+/** Converts a logical key to a physical key by adding the data prefix `z`. */
 export function dataKey(logical: Uint8Array): Uint8Array {
   checkBytes('logical', logical)
   const key = new Uint8Array(logical.length + 1)
@@ -81,7 +86,7 @@ export function dataEndKey(logicalEnd: Uint8Array): Uint8Array {
   return logicalEnd.length === 0 ? dataMaxKey : dataKey(logicalEnd)
 }
 
-/** The logical key of a physical one, as a view of the same bytes. */
+/** Strips the data prefix from a physical key (TiKV's `origin_key`). Returns a view of the same bytes. */
 export function logicalKey(physical: Uint8Array): Uint8Array {
   checkBytes('physical', physical)
   assert(physical[0] === dataPrefix, 'data keys begin with z')

@@ -42,8 +42,8 @@ const closedStoreCheck = is.having<ClosedStore>({ engine: is.kvEngine, logEngine
 const lostLogCheck = is.having<LostLog>({ regionId: is.unsigned, appliedIndex: is.anyNumber, canReset: is.boolean })
 
 /**
- * Finds the regions for which `RaftStore.open` would throw a RaftLogLostError. Writes the store's identity to a log
- * engine that has none.
+ * Finds the regions for which `RaftStore.open` would throw a RaftLogLostError. As a side effect, writes the store ident
+ * to the log engine if it has none.
  * @throws RaftLogMismatchError, StateRecordError
  */
 export async function findLostLogs(store: ClosedStore): Promise<readonly LostLog[]> {
@@ -52,7 +52,8 @@ export async function findLostLogs(store: ClosedStore): Promise<readonly LostLog
   await claimLog(engine, logEngine)
   const found: LostLog[] = []
   for (const record of await loadRegionRecords(engine)) {
-    // `RaftStore.open` finishes applying the snapshot, and restarts the log after it.
+    // Skip regions that are applying a snapshot: `RaftStore.open` finishes that and resets the log to the snapshot
+    // index.
     if (record.state === 'tombstone' || record.state === 'applying') continue
     try {
       await loadReplica(engine, logEngine, record)
@@ -69,13 +70,14 @@ export async function findLostLogs(store: ClosedStore): Promise<readonly LostLog
 }
 
 /**
- * Lets a region continue without the entries that its log has lost. The log restarts after the last applied entry, as
- * after a snapshot. Writes that were only in the lost entries stay lost, even if they were acknowledged.
+ * Resets a region's log so that the region can start without the lost entries. The log restarts after the last applied
+ * entry, as it does after a snapshot. Writes that were only in the lost entries stay lost, even if they were
+ * acknowledged.
  *
- * Only for a region whose single replica is on this store: other replicas could have different entries at the same
- * indexes, and this replica forgets its vote.
+ * This is safe only for a region whose single replica is on this store, because other replicas could have different
+ * entries at the same indexes, and because the reset discards this replica's vote.
  *
- * After a crash inside this function the log still counts as lost, and the call can be repeated.
+ * If the process crashes during the call, the log is still reported as lost and the call can be repeated.
  */
 export async function resetLostLog(store: ClosedStore, log: LostLog): Promise<void> {
   checkArgument('store', store, closedStoreCheck)

@@ -8,7 +8,10 @@ export interface PeerMessage {
   readonly to: Peer
   /** Epoch of the region, as the sender knows it. */
   readonly epoch: RegionEpoch
-  /** Key range of the region. Sent with the first message of a candidate or leader: the receiver may have to create a replica from it. */
+  /**
+   * Key range of the region. Set on initial messages from a candidate or leader, because the receiver may have to
+   * create a replica.
+   */
   readonly range: { readonly startKey: Uint8Array; readonly endKey: Uint8Array } | undefined
   /**
    * Notifies the receiver that it is no longer a member of the region and should be destroyed. `message` is then

@@ -42,8 +42,8 @@ export interface RaftKvDeps {
   readonly locks?: MemoryLockTable
   readonly diskSpace: DiskSpaceGate
   /**
-   * For stale reads: a replica that has applied its log up to `appliedIndex` has every commit at or below the returned
-   * timestamp. Default: 0, which rejects all stale reads.
+   * Returns the safe ts for stale reads. A replica that has applied its log up to `appliedIndex` has every commit at or
+   * below that timestamp. Default: 0, which rejects all stale reads.
    */
   readonly safeTs?: (regionId: RegionId, appliedIndex: LogIndex) => Timestamp
 }
@@ -62,7 +62,7 @@ export interface KvFlow {
   readonly keysRead: number
 }
 
-/** An EpochNotMatchError names the region and at most this many regions before it. */
+/** Maximum number of preceding sibling regions that an EpochNotMatchError lists in addition to the region itself. */
 const maxSiblingRegions = 10
 
 const raftKvDepsCheck = is.object<RaftKvDeps>({
@@ -75,8 +75,8 @@ const raftKvOptionsCheck = is.object<RaftKvOptions>({ raftEntryMaxBytes: is.nonN
 const changesCheck = is.arrayOf(modifyCheck)
 
 /**
- * Implements {@link Kv} on Raft. It serves the regions that this store leads, and `replicaRead` reads of every region
- * with a local replica. Each request is checked in TiKV's order (TiKV components/raftstore/src/store/fsm/peer.rs,
+ * Implements {@link Kv} on Raft. It serves the regions that this store leads, and replica reads of every region with a
+ * local replica. Each request is validated in the same order as in TiKV (components/raftstore/src/store/fsm/peer.rs,
  * pre-propose checks).
  */
 export class RaftKv implements Kv {
@@ -117,7 +117,8 @@ export class RaftKv implements Kv {
     if (context.staleReadTs !== undefined) return this.#staleSnapshot(context, context.staleReadTs)
     const replica = this.#admitRead(context)
     // After a store failure, a region whose only voter is local can still be read, because no other store can become
-    // its leader. The exception is an engine that lacks acknowledged writes; a restart replays those from the log.
+    // its leader. This does not hold if some acknowledged writes have not reached the engine; a restart replays those
+    // from the log.
     const isSoleLeader = () => replica.isLeader && isSoleVoter(replica.region, replica.meta)
     if (this.#store.failure !== undefined && isSoleLeader() && !replica.reads.hasUnappliedAcks)
       return this.#snapshotOf(replica)
@@ -149,15 +150,15 @@ export class RaftKv implements Kv {
     }
   }
 
-  /** The peer that leads the region, if this store has a replica that knows it. */
+  /** Returns the region's leader as known to the local replica, if any. */
   leaderOf(regionId: RegionId): Peer | undefined {
     checkArgument('regionId', regionId, is.unsigned)
     return this.#store.replicas.get(regionId)?.leader
   }
 
   /**
-   * Resolves to the read index. A replica that has applied its log up to it can serve `read`: it has every write
-   * acknowledged before this call. Rejects with a RegionError, or with an error from the store's `ReplicaReadGuard`.
+   * Resolves to the read index. A replica that has applied its log up to that index has every write acknowledged before
+   * this call, and can serve `read`. Rejects with a RegionError, or with an error from the store's `ReplicaReadGuard`.
    */
   async readIndex(context: KvContext, read: ReplicaRead): Promise<LogIndex> {
     checkArgument('context', context, kvContextCheck)
@@ -246,10 +247,10 @@ export class RaftKv implements Kv {
   #checkRequest(replica: Replica, { regionId, epoch, peer: requestedPeer, term }: KvContext): Replica {
     if (requestedPeer !== undefined && requestedPeer.id !== replica.meta.id)
       throw new PeerMismatchError(requestedPeer.id, replica.meta.id)
-    // One term behind is accepted: see KvContext.
+    // The request's term may be one behind the replica's; see `KvContext.term`.
     if (term !== undefined && term !== 0 && replica.term > term + 1) throw new StaleCommandError()
-    // Reads are rejected too: another store may already have committed the merge, and have newer values for these keys
-    // in the target.
+    // A merging region also rejects reads, because another store may already have committed the merge and written
+    // newer values for these keys through the target region.
     if (replica.merging !== undefined) throw new MergingModeError(regionId)
     const { region } = replica
     if (epoch !== undefined && epoch.version !== region.epoch.version) {

@@ -3,8 +3,8 @@ import { isRegionStateKey, regionStatesEnd, regionStatesStart } from './keys.ts'
 import { decodeRegionRecord, type RegionRecord } from './state-records.ts'
 
 /**
- * The regions with a replica on this store, by ascending id. Omits regions with a partly applied Raft snapshot, which
- * the next start finishes. @throws StateRecordError
+ * Loads the regions with a replica on this store, by ascending id. Omits regions with a partly applied Raft snapshot;
+ * the store finishes applying those when it next starts. @throws StateRecordError
  */
 export async function loadRegions(engine: KvEngine): Promise<Region[]> {
   checkArgument('engine', engine, is.kvEngine)

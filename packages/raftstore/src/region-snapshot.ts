@@ -114,7 +114,7 @@ function laterStart(left: Uint8Array, right: Uint8Array): Uint8Array {
   return compareBytes(left, right) >= 0 ? left : right
 }
 
-/** The earlier of two exclusive ends. An empty end means unbounded. */
+/** Returns the smaller of two exclusive end keys. An empty key means unbounded. */
 function earlierEnd(left: Uint8Array, right: Uint8Array): Uint8Array {
   if (left.length === 0) return right
   if (right.length === 0) return left
@@ -125,7 +125,10 @@ function earlierEnd(left: Uint8Array, right: Uint8Array): Uint8Array {
 class DataIterator implements EngineIterator {
   readonly #inner: EngineIterator
   readonly #read: ReadCount
-  /** A key or value is counted once, however often the caller accesses it. */
+  /**
+   * Whether the current key has been added to the read flow. Each key and value is counted once, however often it is
+   * accessed.
+   */
   #isKeyCounted = false
   #isValueCounted = false
 

@@ -6,7 +6,7 @@ export interface LogPosition {
   readonly term: Term
 }
 
-/** How far a replica has applied its log. It is written in the same batch as the changes of the entries. */
+/** A replica's apply state. It is written in the same batch as the changes of the applied entries. */
 export interface ApplyProgress {
   readonly applied: LogPosition
   /** The last compacted entry. The log starts with the next one. */
@@ -17,7 +17,10 @@ export interface ApplyProgress {
 export interface MergeState {
   /** Every replica of the source has the entries before this index. */
   readonly minIndex: LogIndex
-  /** The target when the merge was prepared. The merge can be committed only while the target has this epoch. */
+  /**
+   * The target region as it was when the merge was prepared. The merge can be committed only while the target has this
+   * epoch.
+   */
   readonly target: Region
   /** Index of the `prepare-merge` entry. Unless the merge is rolled back, it is the last entry that changes the source. */
   readonly commit: LogIndex

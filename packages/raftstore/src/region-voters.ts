@@ -1,12 +1,12 @@
 import { checkArgument, is, type Peer, type Region } from '@stratakv/core'
 
 /**
- * True if the peers for which `agrees` holds form a majority. A joint configuration needs a majority of both the old
- * and the new voters.
+ * True if the peers that satisfy `predicate` form a quorum. A joint configuration needs a majority of both the old and
+ * the new voters.
  */
 export function isMajority(region: Region, agrees: (peer: Peer) => boolean): boolean {
   checkArgument('region', region, is.anyObject)
-  checkArgument('agrees', agrees, is.function)
+  checkArgument('predicate', agrees, is.function)
   const { peers } = region
   const isEnough = (voters: readonly Peer[]) => 2 * voters.filter(agrees).length > voters.length
   const before = peers.filter(({ role }) => role === 'voter' || role === 'demoting-voter')

@@ -29,7 +29,7 @@ import type { ApplyProgress, LogPosition, MergeState } from './region-state.ts'
 export const initialTerm: Term = 5
 export const initialLogIndex: LogIndex = 5
 
-/** Identity of a store. Written once, and durable before the store's id is published. */
+/** Identity of a store. It is written once, and synced before the store registers with PD. */
 export interface StoreIdentity {
   readonly clusterId: ClusterId
   readonly storeId: StoreId
@@ -88,7 +88,7 @@ export type RegionRecordState = 'normal' | 'applying' | 'tombstone' | 'merging'
 export interface RegionRecord {
   readonly state: RegionRecordState
   readonly region: Region
-  /** `merging`: the merge that is prepared. `tombstone`: set when the region was merged into `target`. */
+  /** In state `merging`: the prepared merge. In state `tombstone`: set if the region was merged into `target`. */
   readonly merge?: MergeState | undefined
 }
 
@@ -126,10 +126,13 @@ export function decodeRegionRecord(key: Uint8Array, record: Uint8Array): RegionR
   return { state, region: checkRegion(key, region), merge: { minIndex, commit, target: checkRegion(key, target) } }
 }
 
-/** The region, or undefined for a tombstone. @throws StateRecordError, also when a snapshot is replacing the data */
+/**
+ * Returns the region, or `undefined` for a tombstone. @throws StateRecordError if the record is corrupt or the region
+ * is applying a snapshot
+ */
 export function decodeRegionState(key: Uint8Array, record: Uint8Array): Region | undefined {
   const state = decodeRecord(key, () => RegionLocalState.decode(record))
-  // A tombstone of an older build may lack the region.
+  // A tombstone written by an older version may lack the region.
   if (state.state === PeerState.Tombstone) return undefined
   const known = decodeRegionRecord(key, record)
   if (known.state === 'normal' || known.state === 'merging') return known.region
@@ -156,7 +159,10 @@ export function encodeInitialApplyState(): Uint8Array {
   return encodeApplyState(initialProgress)
 }
 
-/** Stores the applied position as committed, too: the commit index in the log engine may be older than that after a crash. */
+/**
+ * Also stores the applied position as the commit position, because after a crash the commit index in the log engine may
+ * be lower than the applied index.
+ */
 export function encodeApplyState({ applied, truncated }: ApplyProgress): Uint8Array {
   return RaftApplyState.encode(
     RaftApplyState.create({
@@ -210,8 +216,8 @@ export function decodeRaftState(record: Uint8Array): StoredRaftState {
 }
 
 /**
- * The key (`P`) in the log engine of the id of the last peer that had a term while it was uninitialized. No region record names such a
- * peer. TiKV has no such key, and logs of earlier versions lack it.
+ * Log engine key (`P`) that holds the id of the last uninitialized peer that had a nonzero term. Uninitialized peers
+ * appear in no region record. TiKV has no such key, and logs written by earlier versions lack it.
  */
 export const peerIdKey: Uint8Array = Uint8Array.of(0x50)
 

@@ -25,9 +25,10 @@ const allKeys: typeof nonTidbRanges = [[emptyBytes, emptyBytes]]
 /**
  * Checks that a store can switch to another API version without misreading any data. By TiKV's rule
  * (`src/server/node.rs`), only TiDB data is encoded identically in V1 and V2. V1 with TTL shares no encoding with the
- * others.
+ * other versions.
  *
- * `logEngine` holds writes that the engine may lack after a crash. They are checked too.
+ * If `logEngine` is given, the unapplied writes in the Raft log are checked too, because the engine may lack them after
+ * a crash.
  *
  * @throws ApiVersionSwitchError with the first incompatible key
  */

@@ -45,13 +45,13 @@ const storeDescriptionCheck = is.having<StoreDescription>({
 const regionsCheck = is.arrayOf(regionCheck)
 
 /**
- * Joins the engine's directory to PD's cluster, or verifies that it already belongs to it, and registers the store. The
- * steps are TiKV's (src/server/node.rs). Each is durable before the next, so the next start can resume after a crash:
+ * Bootstraps the store in PD's cluster, or verifies that it already belongs to that cluster, and registers the store.
+ * The steps are TiKV's (src/server/node.rs). Each is durable before the next, so startup can resume after a crash:
  *
  * 1. Write the store ident (a crash before this wastes one id).
- * 2. Prepare the first region: write its state and the prepare key in one batch.
- * 3. PD accepts the store and the region atomically, or reports that it is already bootstrapped.
- * 4. Remove the prepare key, together with the prepared region if another store bootstrapped the cluster.
+ * 2. Prepare the first region: write its state and the prepare-bootstrap key in one batch.
+ * 3. PD accepts the store and the region atomically, or reports that the cluster is already bootstrapped.
+ * 4. Remove the prepare-bootstrap key, together with the prepared region if another store bootstrapped the cluster.
  *
  * A store that joins an existing cluster starts without a region. PD moves replicas to it later.
  *
@@ -103,8 +103,8 @@ async function identify(
 }
 
 /**
- * Records this API version in the store ident. Only for a store whose data was migrated online: {@link joinCluster}
- * rejects a store whose data has a different encoding. Does nothing if the store was never started.
+ * Records this API version in the store ident without checking the data. Use it only after an online migration;
+ * {@link joinCluster} would otherwise reject the changed encoding. Does nothing if the store was never started.
  *
  * @throws StateRecordError
  */
@@ -153,8 +153,8 @@ async function bootstrapCluster(engine: KvEngine, placementDriver: PlacementDriv
   const outcome = await placementDriver.bootstrap(store, region)
   const changes: KeyChange[] = [{ type: 'delete', cf: 'default', key: prepareBootstrapKey }]
   if (outcome === 'already-bootstrapped') {
-    // If PD knows the region, an earlier start of this store bootstrapped the cluster but missed the response.
-    // Otherwise another store was faster, and the prepared region must be removed.
+    // If PD knows the region, an earlier run of this store bootstrapped the cluster but missed the response. Otherwise
+    // another store won the race, and the prepared region must be removed.
     const first = await placementDriver.regionById(region.id)
     if (first === undefined) {
       changes.push({ type: 'delete', cf: 'raft', key: regionStateKey(region.id) })
@@ -188,7 +188,10 @@ async function prepareFirstRegion(
   return region
 }
 
-/** Writes new regions without data and without log entries, as bootstrap does for its first one. Only for a store that was never opened. */
+/**
+ * Writes the initial state of empty regions, as bootstrap does for the first region. The store must never have been
+ * opened.
+ */
 export async function prepareRegions(engine: KvEngine, regions: readonly Region[]): Promise<void> {
   checkArgument('engine', engine, is.kvEngine)
   checkArgument('regions', regions, regionsCheck)

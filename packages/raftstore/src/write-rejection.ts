@@ -4,8 +4,8 @@ const outOfSpaceReason = 'no space left on the disk: this store accepts no more 
 
 /** The error for writes that arrive after an engine has failed. None of them is written. */
 export function writeRejection(storeId: StoreId, failure: Error): RegionError {
-  // After running out of space once, an engine rejects writes with a different error that has the first one as its
-  // cause.
+  // After running out of space once, an engine rejects later writes with a different error whose cause is the
+  // NoSpaceError.
   const isOutOfSpace = failure instanceof NoSpaceError || failure.cause instanceof NoSpaceError
   if (isOutOfSpace) return new StoreDiskFullError([storeId], outOfSpaceReason, { cause: failure })
   return new StoreStoppedError(storeId, { cause: failure })

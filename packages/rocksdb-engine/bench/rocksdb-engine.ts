@@ -140,7 +140,7 @@ async function reads(engine: KvEngine): Promise<void> {
   await report(`scan forward, keys only, entries`, keyCount, () => scan(engine, 'forward', { keysOnly: true }))
 }
 
-/** Measures single polls of the flow signals, because the event loop waits for each of them. */
+/** Measures the latency of individual flow signal polls, because each one blocks the event loop. */
 async function polls(engine: KvEngine, what: string): Promise<void> {
   const pollCount = Math.ceil(1000 * scale)
   const times: number[] = []

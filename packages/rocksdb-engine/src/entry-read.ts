@@ -11,7 +11,8 @@ export class EntryRead {
   readonly #stream: RocksdbStream
 
   constructor(session: RocksdbSession, range: RocksdbRange, maxCount: number) {
-    // `capacity` is the number of entries in each read of RocksDB. It equals the limit, so that one read is enough.
+    // `capacity` is the number of entries that the binding fetches per native call. Setting it to the limit makes one
+    // call enough.
     this.#stream = session.iterator({ ...range, limit: maxCount }, { capacity: maxCount })
     this.entries = new Promise((resolve, reject) => {
       const entries: Entry[] = []

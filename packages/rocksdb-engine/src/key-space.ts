@@ -1,15 +1,19 @@
 import { type ColumnFamily, compareBytes } from '@stratakv/core'
 
 /**
- * The first byte of every key on disk. **Do not change these numbers**: they are in users' databases (see FORMAT.md). They are letters, so
- * that the column family of a key is easy to see in a dump. Keys with the first byte `00` belong to the engine itself.
+ * One-byte key prefix of each column family. **Do not change these values**: they are stored in users' databases (see
+ * FORMAT.md). They are ASCII letters, so that a key's column family is easy to see in a dump. Keys with the prefix `00`
+ * hold the engine's own metadata.
  */
 const columnFamilyBytes: Readonly<Record<ColumnFamily, number>> = { default: 0x64, lock: 0x6c, raft: 0x72, write: 0x77 }
 
 /** Key of the record that identifies the format. */
 export const formatKey: Uint8Array = Uint8Array.of(0x00, 0x01)
 
-/** "R" and the version of the format; 1 is the only one so far. The "R" is needed because RocksDB can also open databases of LevelDB. */
+/**
+ * ASCII "R" followed by the format version, currently 1. The "R" is needed because RocksDB can also open LevelDB
+ * databases.
+ */
 export const formatValue: Uint8Array = Uint8Array.of(0x52, 0x01)
 
 /** The key under which RocksDB stores `key` of `cf`, in a new array. */
@@ -21,7 +25,7 @@ export function diskKey(cf: ColumnFamily, key: Uint8Array): Uint8Array {
 }
 
 /**
- * The inverse of {@link diskKey}, as a view. It is a plain `Uint8Array`, because creating one is three times as fast as
+ * The inverse of {@link toDiskKey}. Returns a view as a plain `Uint8Array`, which is three times as fast to create as a
  * `Buffer.subarray`.
  */
 export function keyOfDiskKey(encoded: Uint8Array): Uint8Array {

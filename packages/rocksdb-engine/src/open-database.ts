@@ -24,7 +24,8 @@ export async function openDatabase(options: RocksdbEngineOptions): Promise<Opene
     maxBackgroundJobs: options.maxBackgroundJobs ?? 2,
     maxOpenFiles: options.maxOpenFiles ?? 1000,
     blockCache: options.blockCache ?? true,
-    // The cache is too small for the indexes of a large database. They are kept outside of it, and `maxOpenFiles` limits their size.
+    // The block cache is too small for the index blocks of a large database. They are kept outside the cache, and
+    // `maxOpenFiles` bounds their total size.
     tableCacheIndexAndFilterBlocks: false,
     walRecoveryMode: walRecoveryMode.pointInTime,
   })
@@ -71,7 +72,7 @@ export async function checkManifest(path: string): Promise<void> {
   if (!names.includes('CURRENT')) {
     const orphan = names.find((name) => /^\d+\.(?:ldb|sst|log)$/.test(name))
     if (orphan === undefined) return
-    throw corruption(join(path, 'CURRENT'), `it is missing, but ${orphan} exists`)
+    throw corruption(join(path, 'CURRENT'), `file is missing, but ${orphan} exists`)
   }
   // RocksDB writes IDENTITY, synced, before CURRENT; LevelDB has no such file.
   if (!names.includes('IDENTITY')) throw corruption(path, 'it contains a database that was not created by RocksDB')
@@ -79,7 +80,7 @@ export async function checkManifest(path: string): Promise<void> {
   const name = /^(MANIFEST-\d+)\n$/.exec(current)?.[1]
   if (name === undefined) {
     const found = JSON.stringify(current.slice(0, 40))
-    throw corruption(join(path, 'CURRENT'), `it contains ${found} instead of a MANIFEST name`)
+    throw corruption(join(path, 'CURRENT'), `file contains ${found} instead of a MANIFEST name`)
   }
   const manifest = join(path, name)
   await access(manifest).catch((cause: unknown) => {
@@ -87,7 +88,10 @@ export async function checkManifest(path: string): Promise<void> {
   })
 }
 
-/** Returns true if the database is new, and so has no format yet. @throws EngineCorruptionError if it is not a database of this engine */
+/**
+ * Returns true if the database is new and has no format record yet. @throws EngineCorruptionError if it was not created
+ * by this engine
+ */
 export async function checkFormat(db: RocksdbDatabase, path: string): Promise<boolean> {
   const batch = db.read({ capacity: 1, autoDestroy: true })
   const reading = batch.get(formatKey)

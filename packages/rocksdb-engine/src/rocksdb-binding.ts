@@ -26,7 +26,7 @@ export interface RocksdbWriteBatch {
   tryPut(key: Uint8Array, value: Uint8Array): void
   tryDelete(key: Uint8Array): void
   tryDeleteRange(start: Uint8Array, end: Uint8Array): void
-  /** Writes the batch on a thread of libuv. Never syncs. */
+  /** Writes the batch on the libuv thread pool. Never syncs. */
   flush(): Promise<void>
   destroy(): void
 }

@@ -59,7 +59,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
   readonly #db: RocksdbDatabase
   readonly #log: WriteAheadLog
   readonly #queue: WriteQueue
-  /** The version that new readers share. Undefined if there is none yet, or if the database has changed since the last one. */
+  /** The database version (a shared snapshot) that new readers use. Created on demand, and reset by every write. */
   #current: RocksdbVersion | undefined
   #closing: Promise<void> | undefined
 

@@ -66,7 +66,7 @@ export class RocksdbFlowSignals implements FlowSignals {
     this.#isClosed = true
   }
 
-  /** Cannot fail while the database is open, because RocksDB reads these numbers from memory. */
+  /** Cannot fail while the database is open, because RocksDB reads these properties from memory. */
   async #read(): Promise<void> {
     this.#backlog = await readBacklog(this.#db)
   }

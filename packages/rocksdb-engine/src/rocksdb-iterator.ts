@@ -18,10 +18,15 @@ import type { RocksdbVersion } from './rocksdb-version.ts'
 
 type Direction = 'forward' | 'backward'
 
-/** Size of the first read after a seek, if `expectedCount` is not set. A read has a fixed cost of about 100 entries. */
+/**
+ * Default number of entries in the first read after a seek. The fixed overhead of a read equals the cost of about 100
+ * entries.
+ */
 const firstReadCount = 64
 
-/** Each further read after the same seek is larger by this factor, so that long scans soon run at full speed. */
+/**
+ * Growth factor of the read size between consecutive reads after a seek, so that long scans quickly reach full speed.
+ */
 const readGrowth = 4
 
 /** Maximum entries per read. Receiving this many blocks the event loop for about 2 ms. */

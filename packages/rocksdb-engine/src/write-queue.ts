@@ -17,8 +17,8 @@ import type { WriteAheadLog } from './write-ahead-log.ts'
 const maxGroupChangeCount = 4096
 
 /**
- * A group accepts no more batches once it reaches this size, like RocksDB's own write groups. Larger writes would only
- * delay the sync.
+ * Maximum size of a write group, as for RocksDB's own write groups. The last batch added may exceed it. Larger groups
+ * would only delay the sync.
  */
 const maxGroupBytes = MiB(1)
 
@@ -30,7 +30,7 @@ export interface WriteQueueDeps {
   afterChange(): void
 }
 
-/** A change in the form that the binding needs. Without a value it is a delete. */
+/** A put with its key encoded for the binding, or a delete if `value` is undefined. */
 interface EncodedChange {
   readonly key: Uint8Array
   readonly value: Uint8Array | undefined
@@ -72,7 +72,7 @@ export class WriteQueue {
   /** The last group in `#waiting`, if it can accept more batches. */
   #open: Group | undefined
   #running: Promise<void> | undefined
-  /** True if there were writes since all of them were last made durable. */
+  /** True if there are writes that have not been synced yet. */
   #unsynced = false
   #poison: StrataError | undefined
 

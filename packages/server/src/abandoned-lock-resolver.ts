@@ -19,16 +19,23 @@ export interface AbandonedLockResolverDeps {
   resolveLocks(region: Region, maxTs: Timestamp, signal: AbortSignal): Promise<unknown>
 }
 
-/** Two polls and the default `resolved-ts.advance-ts-interval` must fit into the 10 s that docs/guides/changes.md promises. */
+/**
+ * Two poll intervals plus the default `resolved-ts.advance-ts-interval` must stay below the 10 s bound in
+ * docs/guides/changes.md.
+ */
 const pollIntervalMs = 2000
-/** Regions that are resolved concurrently, so that one unreachable primary does not delay the other regions. */
+/**
+ * Maximum number of regions resolved concurrently, so that one unreachable primary lock does not delay the other
+ * regions.
+ */
 const concurrency = 16
 
 /**
- * Resolves the locks that crashed clients leave in the regions that this store leads. Otherwise such a lock holds back the resolved timestamp
- * until its key is read. Subscribers cannot do this themselves: the lock may be in another keyspace.
+ * Resolves the locks that crashed clients leave in the regions that this store leads. Otherwise such a lock holds back
+ * the resolved timestamp until its key is read. CDC subscribers cannot do this themselves: the lock may be in another
+ * keyspace.
  *
- * A transaction is checked once two consecutive polls have seen it, so ordinary commits cost no request.
+ * A transaction is checked once two consecutive polls have seen it, so short transactions cause no extra RPCs.
  */
 export class AbandonedLockResolver {
   readonly #deps: AbandonedLockResolverDeps
@@ -37,7 +44,7 @@ export class AbandonedLockResolver {
   #seen = new Map<RegionId, ReadonlySet<Timestamp>>()
   readonly #queue = new Map<RegionId, { readonly region: Region; readonly maxTs: Timestamp }>()
   readonly #inFlight = new Set<RegionId>()
-  /** Regions whose failure has been logged since they last had no locks. */
+  /** Regions whose failure has already been logged. An entry is removed when its region has no locks left. */
   readonly #failing = new Set<RegionId>()
   #timer: Timer
 

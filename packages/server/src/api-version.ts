@@ -11,7 +11,7 @@ export function apiVersionOf(config: Config): ApiVersion {
   return config['storage.enable-ttl'] ? v1Ttl() : v1()
 }
 
-/** The `causal-ts.*` keys as options of a Storage. */
+/** Maps the `causal-ts.*` config keys to `Storage` options. */
 export function rawTimestampOptions(config: Config): StorageOptions['rawTimestamps'] {
   return {
     renewIntervalMs: config['causal-ts.renew-interval'],
@@ -26,7 +26,10 @@ export function rawVersionKeys({ rawVersions }: ApiVersion): RecordCacheOptions[
   return rawVersions && { start: dataKey(rawVersions.range.start), end: dataEndKey(rawVersions.range.end) }
 }
 
-/** Enables caching of raw versions on write. If PD is unreachable, they are cached on read only. */
+/**
+ * Makes the record cache store API V2 raw values as they are written. If PD is unreachable, they are cached only when
+ * read.
+ */
 export function learnRawWrites(cache: RecordCache, placementDriver: Pick<PlacementDriver, 'timestamps'>): void {
   placementDriver.timestamps(1).then(
     (timestamp) => cache.cacheRawWritesAbove(timestamp),

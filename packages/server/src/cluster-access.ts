@@ -39,9 +39,9 @@ export interface ClusterAccessDeps {
   readonly security?: ChannelSecurityOptions
 }
 
-/** A store that does not respond within this time is considered unreachable. */
+/** Timeout of an HTTP request to a store's status port. */
 const requestTimeoutMs = 5000
-/** A busy store needs several seconds to read or merge hours of profiles. */
+/** Timeout of a profile request. A busy store needs several seconds to read or merge hours of profiles. */
 const profilesTimeoutMs = 60_000
 
 /** Creates HTTP access to PD and to all stores' status ports, using this node's certificate and the cluster token. */

@@ -19,8 +19,9 @@ export class ClusterApiVersionError extends StrataError {
 }
 
 /**
- * Prevents a new store from joining a cluster with a different API version, whose data it would misread. Call it before
- * joining. It does nothing for a store that has already joined, whose own data determines the allowed versions.
+ * Prevents a new store from joining a cluster with a different API version, because it would misread the cluster's
+ * data. Call it before joining. It does nothing for a store that has already joined: its existing data determines which
+ * versions are allowed.
  *
  * @throws ClusterApiVersionError
  */

@@ -4,7 +4,7 @@ import { textOf } from './cluster-access.ts'
 import { clusterStatus } from './pd-http/cluster-status.ts'
 import { PdHttp } from './pd-http/pd-http.ts'
 
-/** Serves the state of the cluster at `GET /dashboard/api/cluster`, as `stratakv pd status --json` prints it. */
+/** Serves the cluster status at `GET /dashboard/api/cluster`, in the format of `stratakv pd status --json`. */
 export function clusterHttp(
   clock: Clock,
   requestPlacementDriver: ClusterAccess['requestPlacementDriver'],

@@ -83,11 +83,13 @@ export class LogEngineMissingError extends StrataError {
 }
 
 /**
- * Wires the parts into a storage node.
+ * Assembles a storage node from its dependencies (`parts`).
  *
- * @throws InvalidArgumentError, or ConfigValueError for a single invalid key, before any part is used. The engines stay open.
- * @throws LogEngineMissingError, ClusterIdMismatchError, ClusterApiVersionError, StoreNotEmptyError, ApiVersionSwitchError, StateRecordError,
- * RaftLogLostError, and what the parts throw. Both engines are closed then.
+ * @throws InvalidArgumentError, or ConfigValueError for an invalid config key, before any part is used. The engines
+ * stay open.
+ * @throws LogEngineMissingError, ClusterIdMismatchError, ClusterApiVersionError, StoreNotEmptyError,
+ * ApiVersionSwitchError, StateRecordError, RaftLogLostError, or any error from a part. In these cases both engines are
+ * closed.
  */
 export async function composeNode(parts: NodeParts, config: Config, ...surplus: []): Promise<ComposedNode> {
   checkArgument('parts', parts, validNodeParts)
@@ -176,8 +178,8 @@ async function compose(
       random,
       checksum,
       fileSystem: snapshots.fileSystem,
-      // On a nearly full disk, a write is acknowledged only once the engine has it, because the engine might run out
-      // of space later.
+      // Disable early acknowledgment on a nearly full disk: the engine might run out of space before it applies the
+      // write.
       canAckEarly: () => diskSpaceGate.hasDiskHeadroom,
       onSnapshotCorrupted: (regionId, error) =>
         raftLogger.warn('snapshot file is corrupted; requesting it again (check the disk)', {
@@ -429,7 +431,7 @@ async function compose(
     return error
   })
   await raftStore.awaitSoleLeaders()
-  // Registering here lets all regions led so far share one PD request.
+  // Registering the observer only now lets all current leader regions share one TSO request.
   raftStore.observe(storage.observer)
   await Promise.all([storage.awaitMaxTs(), safePointGuard.start()])
   if (recordCache !== undefined && apiVersion.rawVersions !== undefined) learnRawWrites(recordCache, placementDriver)

@@ -25,10 +25,10 @@ import type { SplitRegion } from './service/split-region.ts'
 import type { SlowCommands } from './slow/slow-commands.ts'
 import type { StoredLocks } from './stored-locks.ts'
 
-/** Raw calls and transactions in this process, without a socket. After `close` they fail with ClosedError. */
+/** The in-process RawKV and transaction API. After `close`, calls fail with ClosedError. */
 export type EmbeddedCalls = Pick<TikvClient, 'raw' | 'txn' | 'begin' | 'snapshot' | 'changes' | 'versions'>
 
-/** A running store without sockets. It has joined its cluster and sends heartbeats to PD. */
+/** A running store with no network listeners. It has joined its cluster and sends heartbeats to PD. */
 export interface ComposedNode {
   readonly raw: EmbeddedCalls['raw']
   readonly txn: EmbeddedCalls['txn']
@@ -36,7 +36,7 @@ export interface ComposedNode {
   readonly snapshot: EmbeddedCalls['snapshot']
   readonly changes: EmbeddedCalls['changes']
   readonly versions: EmbeddedCalls['versions']
-  /** Returns the same API for a keyspace other than `DEFAULT`. @throws as `StorageNode.keyspace` does */
+  /** Returns the client API for a keyspace other than `DEFAULT`. @throws the same errors as `StorageNode.keyspace` */
   readonly keyspace: (name: string) => Promise<EmbeddedCalls>
   readonly clusterId: ClusterId
   readonly storeId: StoreId
@@ -49,7 +49,7 @@ export interface ComposedNode {
   readonly replicaStatus: (regionId: RegionId) => ReplicaStatus | undefined
   /** Number of regions that the store leads. */
   readonly leaderCount: number
-  /** Disk space, at most one second old. Zero if unknown. */
+  /** Disk capacity and free space, refreshed at least once per second. Zero if unknown. */
   readonly diskSpace: DiskSpace
   /**
    * Resolves with the cause if the store fails, usually because of a disk error. The caller should then close the node.
@@ -62,9 +62,9 @@ export interface ComposedNode {
   readonly config: Config
   /** Changes the configuration while the node runs. */
   readonly liveConfig: LiveConfig
-  /** The pessimistic locks of the store. */
+  /** Manages the store's pessimistic locks and lock waits. */
   readonly lockManager: LockManager
-  /** @internal The locks on disk. */
+  /** @internal Reads the locks persisted in the lock CF. */
   readonly storedLocks: StoredLocks
   /** @internal The resolved timestamps of the regions that the store leads. */
   readonly resolvedTs: ResolvedTsManager
@@ -87,11 +87,11 @@ export interface ComposedNode {
   readonly responseQuota: ByteQuota
   /** Splits a region that this store leads. */
   readonly splitRegion: SplitRegion
-  /** For reads from a replica on this store, whether it leads the region or not. */
+  /** Performs a ReadIndex for a replica on this store, whether leader or follower. */
   readonly readIndex: ReadIndex
   /**
-   * Registers the store's addresses with PD, then notifies the other stores that it is back. Call it once the ports are
-   * listening.
+   * Registers the store's addresses with PD, then wakes up the hibernated regions on the other stores. Call it once the
+   * ports are listening.
    */
   announce(addresses: StoreAddresses): Promise<void>
   /**
@@ -111,5 +111,5 @@ export interface StoreAddresses {
   readonly statusAddress: string
 }
 
-export const validComposedNode = is.implementing('ComposedNode', 'announce', 'splitRegion')
+export const validComposedNode = is.implementing('ComposedNode', 'registerStore', 'splitRegion')
 export const validStoreAddresses = is.object<StoreAddresses>({ address: is.nonEmptyString, statusAddress: is.string })

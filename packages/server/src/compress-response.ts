@@ -2,7 +2,7 @@ import { promisify } from 'node:util'
 import { constants, gzip } from 'node:zlib'
 import { type HttpResponse, KiB } from '@stratakv/core'
 
-/** Smaller responses are not worth compressing. */
+/** Responses up to this size are sent uncompressed. */
 const maxPlainBytes = KiB(4)
 
 /** Runs on the libuv thread pool, so it does not block the event loop. */
@@ -12,7 +12,7 @@ const zip = promisify(gzip)
  * Compresses a large text response if the client accepts gzip, as browsers and Prometheus do. A five-week Key
  * Visualizer heatmap is 10 MB uncompressed.
  *
- * @param accepted the request's `accept-encoding` header
+ * @param acceptEncoding the request's `accept-encoding` header
  */
 export async function compressResponse(response: HttpResponse, accepted = ''): Promise<HttpResponse> {
   const { body, contentType, headers } = response

@@ -41,7 +41,8 @@ function isDashboardPath({ path }: HttpRequest): boolean {
 }
 
 /**
- * Adds the dashboard to a port that also serves `next`, PD's HTTP API, which the dashboard then calls in-process.
+ * Adds the dashboard to the PD port. `next` is the handler of PD's HTTP API: it serves all other paths, and the
+ * dashboard calls it in-process.
  *
  * On this port, `/config` serves NgMonitoring's settings, as TiDB Dashboard expects. On a store's status port it serves
  * TiKV's config.

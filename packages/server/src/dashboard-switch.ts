@@ -7,7 +7,7 @@ export interface DashboardSwitchDeps {
   readonly requestPlacementDriver: ClusterAccess['requestPlacementDriver']
 }
 
-/** A change takes effect within this time, as in PD. */
+/** How long the setting is cached. As in PD, a change takes effect within this time. */
 const refreshIntervalMs = 1000
 
 /**
@@ -32,7 +32,8 @@ export function dashboardSwitch({ clock, requestPlacementDriver }: DashboardSwit
       nextRefreshAt = clock.now() + refreshIntervalMs
       refreshing = refresh()
     }
-    // Wait for PD only while disabled or unknown. Otherwise the first request after re-enabling would be rejected.
+    // Block on the refresh only if the cached value is "disabled" or unknown, so that the first request after
+    // re-enabling succeeds.
     if (isDisabled !== false) await refreshing
     return isDisabled ?? false
   }

@@ -1,6 +1,9 @@
 import { type Clock, type FileSystem, StrataError, type Timer } from '@stratakv/core'
 
-/** A synced write has not returned within `raftstore.disk-hang-timeout`. Closing the node would wait for the same disk. */
+/**
+ * A synced write did not complete within `raftstore.disk-hang-timeout`. The node cannot be closed gracefully, because
+ * closing would block on the same disk.
+ */
 export class DiskHangError extends StrataError {
   readonly code = 'SERVER_DISK_HANG'
   constructor(directory: string, timeoutMs: number) {
@@ -17,12 +20,15 @@ export interface DiskWatchdog {
   close(): Promise<void>
 }
 
-/** The timeout is counted in ticks, so that a suspended process does not blame its disk when it resumes. */
+/**
+ * Number of timer ticks per timeout. Counting ticks instead of elapsed time avoids a false alarm when a suspended
+ * process resumes.
+ */
 const ticksPerTimeout = 6
 
 /**
- * Periodically writes and syncs a temporary file in each directory. A store with a hung disk still sends Raft heartbeats, so it would keep
- * its leaderships without completing a write. `timeoutMs` 0 disables the probes.
+ * Periodically writes and syncs a temporary file in each directory. A store with a hung disk still sends Raft
+ * heartbeats, so it would remain leader while unable to complete writes. A `timeoutMs` of 0 disables the probes.
  */
 export function watchDisks(
   { fs, clock }: { readonly fs: Pick<FileSystem, 'open' | 'remove'>; readonly clock: Clock },

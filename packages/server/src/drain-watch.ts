@@ -17,12 +17,16 @@ export interface DrainWatchOptions {
 }
 
 const pollIntervalMs = 10_000
-/** Retries are quick, so that a brief PD outage does not keep leaders away from a restarted store. */
+/**
+ * Delay before retrying a failed poll. It is short, so that a brief PD outage does not delay the return of leaders to a
+ * restarted store.
+ */
 const retryDelayMs = 1000
 
 /**
- * Ends this store's drain once the store has restarted or the drain has timed out. The store does this itself, because
- * the command that requested the drain may have exited, and PD evicts leaders until the drain is removed.
+ * Ends this store's drain (leader eviction before a restart) once the store has restarted or the drain has timed out.
+ * The store does this itself, because the command that requested the drain may have exited, and PD evicts leaders until
+ * the drain is removed.
  */
 export class DrainWatch {
   readonly #deps: DrainWatchDeps

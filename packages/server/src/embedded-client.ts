@@ -56,7 +56,7 @@ const defaultKeyspace: ClientKeyspace = { id: 0, name: 'DEFAULT' }
  */
 export class EmbeddedClient {
   readonly #deps: EmbeddedClientDeps
-  /** One client for each keyspace id that was used. The client of API V1 has the key `undefined`. */
+  /** Clients by keyspace id. The API V1 client is stored under `undefined`. */
   readonly #clients = new Map<number | undefined, TikvClient>()
   #rpc: Rpc | undefined
   #closing: Promise<void> | undefined
@@ -65,7 +65,7 @@ export class EmbeddedClient {
     this.#deps = deps
   }
 
-  /** The client of the node's own API version: with API V2, of the keyspace `DEFAULT`. */
+  /** Returns the client for the node's current API version. With API V2, it uses the `DEFAULT` keyspace. */
   get(): TikvClient {
     return this.#clientOf(this.#deps.apiVersion() === 'V2' ? defaultKeyspace : undefined)
   }
@@ -149,7 +149,7 @@ export class KeyspacesDisabledError extends StrataError {
   }
 }
 
-/** Sends calls for this store's own address to `own`, and all others to `others`. */
+/** Routes calls for this store's address to `localRpc`, and all other calls to `remoteRpc`. */
 function routeByAddress(own: Rpc, { others, ownAddress }: EmbeddedClientDeps): Rpc {
   const isOwn = (address: string) => others === undefined || address === ownAddress()
   return {

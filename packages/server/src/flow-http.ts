@@ -29,7 +29,7 @@ export interface FlowReport extends FlowLimitsReport {
   /** `null` if flow control is disabled. */
   readonly policy: string | null
   readonly backlogs: readonly TreeBacklogReport[]
-  /** The last 1,000 steps, the newest last. */
+  /** The last 1,000 adjustments of the limits, oldest first. */
   readonly steps: readonly FlowStepReport[]
 }
 

@@ -22,7 +22,7 @@ export interface FlowManagerDeps {
   readonly config: LiveConfig
 }
 
-/** The flow control of a store. */
+/** Owns a store's flow controller. */
 export interface FlowManager {
   readonly controller: FlowController
   close(): void

@@ -35,7 +35,8 @@ export interface HeartbeatOptions {
 const diskIntervalMs = 1000
 
 /**
- * Sends store heartbeats to PD and reports free space to the disk space gate. A failed store stops sending heartbeats.
+ * Sends store heartbeats to PD and reports free disk space to the `DiskSpaceGate`, which rejects writes on a nearly
+ * full disk. A failed store stops sending heartbeats.
  */
 export class Heartbeats {
   readonly #deps: HeartbeatDeps
@@ -64,7 +65,7 @@ export class Heartbeats {
     return this.#space
   }
 
-  /** Resolves after the first check of the disk and the first heartbeat. Later ones follow by timer. */
+  /** Resolves after the first disk check and the first heartbeat, then repeats both periodically. */
   async start(): Promise<void> {
     this.#health = new StoreHealth({ ...this.#deps, loopDelay: this.#deps.openLoopDelay?.() }, this.#options)
     await this.#checkDisk()
@@ -74,8 +75,8 @@ export class Heartbeats {
   }
 
   /**
-   * Reports the store as busy, so that PD schedules no leaders to it while it transfers its own at shutdown. Does not
-   * wait for the response, because PD may be unreachable.
+   * Reports the store as busy, so that PD schedules no leaders to it while it transfers its leaders away during
+   * shutdown. Does not wait for the response, because PD may be unreachable.
    */
   announceShutdown(): void {
     this.#isShuttingDown = true

@@ -4,7 +4,7 @@ import type { HttpGate } from './access/http-gate.ts'
 import { audienceOf } from './access/path-audience.ts'
 import { compressResponse } from './compress-response.ts'
 
-/** Larger request bodies are rejected. No request needs more than a small JSON object. */
+/** Maximum size of a request body. No request needs more than a small JSON object. */
 const maxBodyBytes = 1024 * 1024
 
 export interface HttpListenerDeps {
@@ -14,7 +14,7 @@ export interface HttpListenerDeps {
   readonly report: (path: string, error: unknown) => void
 }
 
-/** Serves `handle` over HTTP to the clients that `gate` authorizes. */
+/** Serves `handle` over HTTP to the clients that `httpAuthorizer` authorizes. */
 export function httpListener(deps: HttpListenerDeps): RequestListener {
   return async (request, response) => {
     const reply = await handleRequest(request, deps, disconnectSignal(response))

@@ -5,7 +5,7 @@ import type { Config, ConfigKeyName } from './config/keys.ts'
 import { maxDescriptorCount } from './descriptor-limit.ts'
 import type { Logger } from './log/logger.ts'
 
-/** Limits of each port: connections, streams, and bytes of requests and replies. */
+/** Per-port limits on connections, streams, and request and response sizes. */
 export type ServingLimits = Omit<RpcServerOptions, 'host' | 'port'>
 
 /** @param responseQuota memory quota for responses, shared by all ports of a node */
@@ -14,8 +14,8 @@ export function servingLimits(config: Config, responseQuota: ByteQuota): Serving
     unreadReplies: { total: responseQuota, maxConnectionBytes: responseQuota.limitBytes / 4 },
     maxReceiveBytes: config['server.grpc-receive-size-max'],
     maxConcurrentStreams: config['server.grpc-concurrent-stream'],
-    // Each of up to three ports gets a quarter. The rest is reserved for files, because a store that cannot open its
-    // log must stop.
+    // Each of the up to three ports gets a quarter of the file descriptors. The rest is reserved for files, because a
+    // store that cannot open its Raft log must stop.
     maxConnectionCount: Math.floor(maxDescriptorCount() / 4),
   }
 }

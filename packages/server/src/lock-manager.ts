@@ -28,7 +28,7 @@ export interface RecentDeadlock {
   readonly deadlock: Deadlock
 }
 
-/** Number of deadlocks that are kept for reports. */
+/** Number of recent deadlocks retained for `GET /locks`. */
 const maxRecentCount = 100
 
 /** A store's pessimistic locking: the in-memory lock table, the lock waiters and the deadlock detector. */
@@ -37,7 +37,7 @@ export interface LockManager {
   readonly waits: WaiterManager
   /** The most recent deadlocks, oldest first. */
   readonly recentDeadlocks: readonly RecentDeadlock[]
-  /** Methods that other stores and clients call. */
+  /** RPC methods of the deadlock detection service. */
   readonly methods: readonly MethodBinding[]
   readonly observers: readonly LockTable['observer'][]
   /** Cancels all lock waits. */

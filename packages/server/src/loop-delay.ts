@@ -2,7 +2,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks'
 
 /** Measures event loop delay. */
 export interface LoopDelay {
-  /** The delays since the last call, in ms; `undefined` when nothing was measured. */
+  /** Returns the delay statistics since the previous call and resets them; `undefined` if there were no samples. */
   take(): { readonly p99Ms: number; readonly maxMs: number } | undefined
   close(): void
 }
@@ -17,7 +17,7 @@ const nsPerMs = 1e6
 export function systemLoopDelay(): LoopDelay {
   const histogram = monitorEventLoopDelay({ resolution: sampleMs })
   histogram.enable()
-  // Node.js reports the time between samples, so an idle loop shows `sampleMs`.
+  // Node.js reports the time between samples, so an idle loop shows `sampleIntervalMs`.
   const delayOf = (ns: number) => Math.max(0, ns / nsPerMs - sampleMs)
   return {
     take() {

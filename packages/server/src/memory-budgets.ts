@@ -7,23 +7,28 @@ import { formatSize } from './config/quantities.ts'
 export interface MemoryBudgets {
   readonly limitBytes: number
   /**
-   * For responses, from when reads build them until clients have read them. When it is exhausted, large reads fail with
-   * ServerIsBusy, and connections that do not read their responses have new calls rejected and are eventually closed.
+   * Budget for responses that are being built or that clients have not read yet. When it is exhausted, large reads fail
+   * with ServerIsBusy. Connections that do not read their responses have new calls rejected and are eventually closed.
    */
   readonly maxResponseBytes: number
-  /** For the memory engine's keys and values. When it is nearly exhausted, new data is rejected as on a full disk. */
+  /**
+   * Budget for the memory engine's keys and values. When it is nearly exhausted, new data is rejected as on a full
+   * disk.
+   */
   readonly maxMemoryEngineBytes: number
-  /** For caching recently used lock and write records. 0 with the memory engine, which is as fast as the cache. */
+  /**
+   * Budget for caching recently used lock and write records. 0 with the memory engine, which is as fast as the cache.
+   */
   readonly maxRecordCacheBytes: number
 }
 
-/** Memory of a node without data: runtime, code and tables. Measured: 75 MiB; rounded up. */
+/** Baseline memory usage of an empty node: runtime, code and tables. Measured at 75 MiB and rounded up. */
 const baseBytes = MiB(128)
-/** Enough to build one 64 MiB response, the largest possible, while another is being sent. */
+/** Minimum response budget: enough to build a maximum-size (64 MiB) response while another is being sent. */
 const minResponseBudgetBytes = MiB(128)
-/** A larger budget would not help, because a single thread builds all responses. */
+/** Maximum response budget. More would not help, because a single thread builds all responses. */
 const maxResponseBudgetBytes = MiB(256)
-/** Enough for about half a million keys. */
+/** Maximum record cache budget, enough for about half a million keys. */
 const maxRecordCacheBudgetBytes = MiB(64)
 const defaultFraction = 0.75
 

@@ -47,7 +47,7 @@ export interface FoundNativeDisk {
 }
 
 /**
- * Opens the disk. `auto` uses the native backend where it is available, otherwise `node:fs`.
+ * Opens the file system. `auto` uses the native backend where it is available, otherwise `node:fs`.
  *
  * @throws IoBackendUnavailableError when the named backend is not available; never for `auto` and `node`
  */
@@ -56,7 +56,7 @@ export async function openNodeDisk(
   deps: { readonly logger: Logger; readonly findNativeDisk?: NativeDiskFinder },
 ): Promise<NodeDisk> {
   const { logger, findNativeDisk = findInstalled } = deps
-  if (backend === 'node') return nodeDisk(logger, 'it is configured')
+  if (backend === 'node') return nodeDisk(logger, 'configured explicitly')
   const found = await findNativeDisk(backend === 'auto' ? 'native' : backend)
   if ('unavailableReason' in found) {
     if (backend !== 'auto') throw new IoBackendUnavailableError(backend, found.unavailableReason)

@@ -33,7 +33,7 @@ export interface NodeIdentity {
 /** The directory for Raft snapshots received from other stores. */
 export interface SnapshotLocation {
   readonly fileSystem: FileSystem
-  /** Used by this node alone. The node creates it; its parent must exist. */
+  /** Must be exclusive to this node. The node creates it; its parent must exist. */
   readonly directory: string
 }
 
@@ -61,7 +61,7 @@ export interface NodeParts {
   readonly rpc?: Rpc
   /** Default: an in-memory file system. */
   readonly snapshots?: SnapshotLocation
-  /** The caller closes it. */
+  /** The PD client or embedded PD. The caller closes it. */
   readonly placementDriver: PlacementDriver
   /** Cluster records in PD. If omitted, online migration from API V1 to API V2 is unavailable. */
   readonly records?: ClusterRecords
@@ -76,7 +76,7 @@ export interface NodeParts {
   readonly random?: Random
   /** @internal Created by StorageNode. If omitted, no faults are injected. */
   readonly faults?: NodeFaults | undefined
-  /** Default: none. */
+  /** Receives metrics. Default: they are discarded. */
   readonly telemetry?: Telemetry
   /** Default: logs nothing. */
   readonly logger?: Logger
@@ -104,7 +104,9 @@ export interface NodeParts {
   readonly diskSpace?: () => Promise<DiskSpace>
   /** Free bytes for the Raft log, if it may be on another disk. `storage.reserve-space` applies to it too. Needs `diskSpace`. */
   readonly logAvailableBytes?: (() => Promise<number>) | undefined
-  /** Measures the event loop, for the store's heartbeats. The node closes it. Default: the event loop is not measured. */
+  /**
+   * Creates the event loop delay monitor for store heartbeats. The node closes it. Default: the delay is not measured.
+   */
   readonly openLoopDelay?: () => LoopDelay
   /** Persists online config changes. Default: they are lost at restart. */
   readonly saveConfig?: SaveConfig

@@ -28,16 +28,17 @@ export interface NodeProfilerDeps {
 }
 
 /**
- * Starting the profiler blocks the process once for about 100 ms. After this delay the first requests have been served,
- * and other stores have not yet transferred leaders to this one.
+ * Delay before the profiler starts, which blocks the process once for about 100 ms. By then the first requests have
+ * been served, and other stores have not yet transferred leaders to this store.
  */
 const startDelayMs = 3000
 
-/** Limit for in-memory profiles, which compete with the memory engine's data. */
+/** Maximum total size of in-memory profiles, which compete with the memory engine's data. */
 const maxMemoryBytes = MiB(16)
 
 /**
- * Profiles leave this multiple of `storage.reserve-space` free, so they are deleted long before writes are rejected.
+ * Profiles are deleted when free disk space falls below this multiple of `storage.reserve-space`, long before writes
+ * are rejected.
  */
 const reserveFactor = 4
 const minFreeBytes = MiB(256)

@@ -75,7 +75,8 @@ export interface ServeNodeDeps {
   /** Returns the PD instance while this node's member is the leader. Default: `placementDriver`. */
   readonly leaderPd?: (() => EmbeddedPlacementDriver | undefined) | undefined
   /**
-   * Stores the cluster token. Default: the records of `placementDriver`. Without either, this node has its own token.
+   * Where the cluster token is persisted. Defaults to the embedded PD's etcd KV. If neither is given, the token is
+   * local to this node.
    */
   readonly records?: ClusterRecords | undefined
   readonly telemetry: PrometheusTelemetry
@@ -85,9 +86,9 @@ export interface ServeNodeDeps {
   readonly faults?: NodeFaults | undefined
   /** @internal Where the metric history is saved. If omitted, it is not persisted. */
   readonly historyLocation?: HistoryLocation | undefined
-  /** Omit it if the process is not profiled, or is profiled by another node. */
+  /** The process's profiler. Omit it if the process is not profiled, or is profiled by another node. */
   readonly profiler?: NodeProfiler | undefined
-  /** @internal The store that records the profiles of this process, if another one does. */
+  /** @internal Id of another store in this process that records its profiles, if any. */
   readonly recordingStore?: StoreId | undefined
 }
 
@@ -106,8 +107,8 @@ const validDeps = is.having<Omit<ServeNodeDeps, 'faults' | 'historyLocation' | '
  * Opens the configured ports (store, PD, status) and registers their addresses with PD. `close` terminates calls and
  * closes the ports; the caller then closes the node and PD.
  *
- * @throws AddressTakenError with the config key, ListenError, SecurityFilesError, ConfigValueError. Nothing is left
- * open then.
+ * @throws AddressTakenError with the config key, ListenError, SecurityFilesError, ConfigValueError. On failure, all
+ * ports are closed.
  */
 export async function serveNode(deps: ServeNodeDeps, ...surplus: []): Promise<ServedNode> {
   checkArgument('deps', deps, validDeps)

@@ -4,7 +4,7 @@ import type { Lock } from '@stratakv/mvcc'
 /** A lock in a region that this store leads. */
 export interface FoundLock {
   readonly regionId: RegionId
-  /** Encoded. */
+  /** The encoded key. */
   readonly key: Uint8Array
   readonly lock: Lock
   /** Some pessimistic locks are only in memory. */
@@ -13,7 +13,7 @@ export interface FoundLock {
 
 /** Maximum number of locks listed. */
 const maxCount = 1000
-/** Keys can be long, so the size of the list is limited too. */
+/** Maximum total size of the listed keys, including primary keys. */
 const maxKeyBytes = KiB(512)
 
 /** Returns the locks of the oldest transactions, oldest first, up to the limits of one response. */

@@ -20,7 +20,7 @@ export interface RaftLogDeps {
   readonly logger: Logger
 }
 
-/** Block cache of a Raft log in LevelDB. It is small because the log is written often and read seldom. */
+/** Block cache of a Raft log in LevelDB. It is small because the log is written often and rarely read. */
 const levelCacheBytes = 8 * 1024 * 1024
 
 /**
@@ -96,8 +96,8 @@ export async function openRaftLogAt(
 }
 
 /**
- * Removes the Raft log that is no longer used after a change of `raft-engine.enable`. A directory outside the data directory stays, and a
- * warning asks the operator to remove it.
+ * Removes the Raft log that is no longer used after a change of `raft-engine.enable`. A log outside the data directory
+ * is not deleted; a warning is logged instead.
  */
 async function removeOwnDirectory(
   { fs, logger }: RaftLogDeps,

@@ -16,7 +16,7 @@ export interface AwaitPlacementDriverDeps {
  * Waits indefinitely until PD responds, and resolves to the cluster id. After a site-wide power failure all machines
  * start together, and a store that timed out would stay down.
  *
- * @param endpoints `host:port` each
+ * @param endpoints PD addresses, each as `host:port`
  * @param signal aborts the wait, which then rejects with RpcStatusError CANCELLED
  * @param expectedId the cluster that the node's data belongs to, if known. Endpoints of other clusters are skipped.
  * @throws PdClusterMismatchError when all endpoints belong to other clusters
@@ -87,7 +87,8 @@ export class PdConnection {
   }
 
   /**
-   * Runs a phase of the node's startup, during which every call of the client is retried until PD responds. Phases must not overlap.
+   * Runs a phase of the node's startup, during which every PD call is retried until PD responds. Phases must not
+   * overlap.
    * @param isCancelled once this returns true, calls fail again when their retry budget is spent
    */
   async duringStartup<T>(phase: () => Promise<T>, isCancelled: () => boolean = () => false): Promise<T> {

@@ -48,13 +48,13 @@ export interface OpenPdMember {
   /** `host:port`, with the bound port. */
   readonly address: string
   /**
-   * Resolves if the member stops because of a disk failure. Removal from the group is not a failure, because the node's
-   * store then uses the other members.
+   * Resolves if the member stops because of a disk failure. Removal from the PD cluster is not a failure, because the
+   * node's store then uses the other members.
    */
   readonly diskFailed: Promise<Error>
   /**
-   * Resolves to the cluster id once this member belongs to a group.
-   * @throws JoinListError, the error of a failed disk, RpcStatusError CANCELLED when `signal` is aborted
+   * Resolves to the cluster id once this member has joined the PD cluster.
+   * @throws JoinListError, a disk error, RpcStatusError CANCELLED when `signal` is aborted
    */
   joined(signal?: AbortSignal): Promise<ClusterId>
   /**
@@ -67,16 +67,16 @@ export interface OpenPdMember {
   close(): Promise<void>
 }
 
-/** Raft log files are small, because the log grows by only a few entries per minute. */
+/** Target size of a Raft log file. It is small, because PD's log grows by only a few entries per minute. */
 const logFileBytes = MiB(1)
 const maxLogBytes = MiB(4)
 
 /**
  * Opens a member's directory and port without waiting for the other members, which need the port to find it.
  *
- * @param config with the addresses completed by `joinedConfig`
- * @throws AddressTakenError, ListenError, SecurityFilesError, or an error of PlacementDriverMember.open. Nothing is
- * left open then.
+ * @param config a config whose addresses were filled in by `joinedConfig`
+ * @throws AddressTakenError, ListenError, SecurityFilesError, or an error of PlacementDriverMember.open. On failure,
+ * everything is closed again.
  */
 export async function openPdMember(deps: PdMemberDeps, directory: string, config: Config): Promise<OpenPdMember> {
   const { clock, logger, rpc, telemetry, profiler } = deps

@@ -20,7 +20,7 @@ import { type ShutdownStep, shutDown } from './shutdown.ts'
 export class PlacementDriverMemberNode implements AsyncDisposable {
   /** Where this member serves, as `host:port`. */
   readonly address: string
-  /** Resolves with the cause when this member stops: its disk has failed, or it was removed from the group. */
+  /** Resolves with the cause when this member stops: its disk has failed, or it was removed from the PD cluster. */
   readonly failed: Promise<Error>
   readonly #config: Config
   readonly #dashboardUrl: (signal?: AbortSignal) => Promise<string>

@@ -25,9 +25,9 @@ export interface PlacementDriverNodeOptions {
   /** Omitted keys have their defaults. Store-only keys have no effect. */
   readonly config?: Partial<Config>
   readonly logger?: Logger
-  /** As `StorageNodeOptions.processMetrics`. Default false. */
+  /** See `StorageNodeOptions.processMetrics`. Default: false. */
   readonly processMetrics?: boolean
-  /** As `StorageNodeOptions.profiling`. Default false. */
+  /** See `StorageNodeOptions.profiling`. Default: false. */
   readonly profiling?: boolean
 }
 
@@ -77,7 +77,10 @@ export class PlacementDriverNode implements AsyncDisposable {
     )
   }
 
-  /** Opens the metadata, but no socket. @throws ConfigValueError, FileLockedError, MetadataCorruptionError, FileIoError */
+  /**
+   * Opens PD's metadata without listening on any port. @throws ConfigValueError, FileLockedError,
+   * MetadataCorruptionError, FileIoError
+   */
   static async open(options: PlacementDriverNodeOptions, ...surplus: []): Promise<PlacementDriverNode> {
     checkArgument('options', options, validPdNodeOptions)
     checkNoSurplus(1, surplus)
@@ -140,8 +143,8 @@ export class PlacementDriverNode implements AsyncDisposable {
   }
 
   /**
-   * Returns the dashboard URL, serving first if necessary. It includes the cluster token if one is required, so show it
-   * only to operators.
+   * Returns the dashboard URL, calling `serve` first if necessary. It includes the cluster token if one is required, so
+   * show it only to operators.
    */
   async dashboardUrl(): Promise<string> {
     return dashboardUrl(this.#token, this.#config, 'pd', await this.serve())

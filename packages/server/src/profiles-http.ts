@@ -19,7 +19,7 @@ const kinds: readonly ProfileKind[] = ['cpu', 'heap', 'activity']
  * - `GET /profiles/data?kind=&thread=&at=&duration=` returns one profile, identified by the list's `kind`, `thread`,
  *   `unixMs` and `durationMs`: a gzipped pprof profile.proto message, or text for `activity`.
  *
- * @param open `undefined` if the process is not profiled
+ * @param getProfiles `undefined` if the process is not profiled
  */
 export function profilesHttp(open: (() => Promise<Profiles>) | undefined): HttpHandler {
   return ({ method, path, query }) => {

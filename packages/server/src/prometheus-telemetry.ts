@@ -56,8 +56,8 @@ export function prometheusTelemetry(
   checkArgument('deps', deps, is.having({ clock: is.clock }))
   checkArgument('options', options, is.object<typeof options>({ processMetrics: is.boolean }))
   /**
-   * prom-client is loaded on the first `exposition`: it would add a sixth to startup time, and many nodes are never
-   * scraped.
+   * prom-client is loaded on the first `exposition`: loading it eagerly would increase startup time by one sixth, and
+   * many nodes are never scraped.
    */
   let opening: Promise<Registry> | undefined
   const open = async () => {

@@ -6,7 +6,7 @@ import { checkConfigArgument } from './config/config.ts'
 import { ConfigValueError } from './config/errors.ts'
 import { type Config, configKeys } from './config/keys.ts'
 
-/** The `raftstore.*` keys as options of a RaftStore. @throws ConfigValueError for keys that contradict each other */
+/** Maps the `raftstore.*` config keys to `RaftStore` options. @throws ConfigValueError for conflicting values */
 export function raftStoreOptions(
   config: Config,
   store: { readonly storeId: StoreId; readonly snapshotDirectory: string },
@@ -59,7 +59,7 @@ export function raftStoreOptions(
   }
 }
 
-/** The keys about heartbeats and splits as options of a PdWorker. @throws ConfigValueError for keys that contradict each other */
+/** Maps the heartbeat and split config keys to `PdWorker` options. @throws ConfigValueError for conflicting values */
 export function pdWorkerOptions(config: Config): PdWorkerOptions {
   for (const [splitLimit, maxLimit] of [
     ['coprocessor.region-split-size', 'coprocessor.region-max-size'],
@@ -92,9 +92,11 @@ export function pdWorkerOptions(config: Config): PdWorkerOptions {
  * higher.
  */
 const logShare = 1 / 16
-/** Lower bound of that limit on a small disk. */
+/** Minimum purge threshold on a small disk. */
 const minLogBytes = MiB(16)
-/** The limit spans at least this many files, because space is reclaimed only one whole file at a time. */
+/**
+ * Minimum number of log files that fit within the purge threshold, because space is reclaimed one whole file at a time.
+ */
 const minLogFileCount = 4
 
 /** @param diskBytes size of the disk that holds `directory` */

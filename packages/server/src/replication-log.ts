@@ -17,7 +17,7 @@ export class ReplicationMessages {
     if (isComplete && this.#lastReplicaMessage === '') return []
     const text = isComplete
       ? `all ${regionCount} regions have ${voterCount} replicas`
-      : `replication in progress: ${replicatedCount} of ${regionCount} regions have ${voterCount}`
+      : `replication in progress: ${replicatedCount} of ${regionCount} regions have ${voterCount} replicas`
     const isNew = text !== this.#lastReplicaMessage
     this.#lastReplicaMessage = isComplete ? '' : text
     return isNew ? [text] : []
@@ -45,7 +45,7 @@ export interface ReplicationReporterDeps {
   readonly logger: Logger
 }
 
-/** Checks are infrequent, because each one visits every region. */
+/** Interval between progress checks. It is long, because each check visits every region. */
 const checkIntervalMs = 10_000
 
 /** Periodically logs a PD's {@link ReplicationMessages} until `close`. */

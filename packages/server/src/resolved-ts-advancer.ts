@@ -1,12 +1,18 @@
 import type { Clock, Instant, Timer } from '@stratakv/core'
 
-/** Rate limit for resolved timestamps over all regions. With many regions, each advances less often. */
+/**
+ * Maximum number of per-region resolved timestamp updates per second. With many regions, each region advances less
+ * often.
+ */
 const maxResolvedPerSecond = 50_000
-/** Interval between steps right after a write. A shorter one would cost writers more than subscribers gain. */
+/**
+ * Minimum interval between advances, used right after a write. A shorter interval would slow writes more than it would
+ * help subscribers.
+ */
 const minIntervalMs = 5
 
 export interface AdvanceScheduleOptions {
-  /** `cdc.min-ts-interval`: the interval between steps while there are no writes. */
+  /** `cdc.min-ts-interval`: the interval between advances while there are no writes. */
   readonly idleIntervalMs: number
 }
 
@@ -15,7 +21,8 @@ export interface AdvanceScheduleOptions {
  * resolved timestamp passes it, so the interval drops to its minimum after a write and then doubles up to the idle
  * interval.
  *
- * A single early step is not enough: an earlier write that is still in flight can hold the timestamp below the change.
+ * Advancing early just once is not enough: an earlier write that is still in flight can hold the timestamp below the
+ * change.
  */
 export class AdvanceSchedule {
   readonly #idleIntervalMs: number
@@ -41,7 +48,7 @@ export class AdvanceSchedule {
     this.#endedAt = now
   }
 
-  /** When the next step should begin. Can be in the past. */
+  /** Returns the time of the next advance, which can be in the past. */
   nextAt(regionCount: number): Instant {
     return this.#endedAt + Math.max(this.#delayMs, (regionCount * 1000) / maxResolvedPerSecond)
   }
@@ -86,7 +93,10 @@ export class ResolvedTsAdvancer {
     this.#scheduleNext()
   }
 
-  /** Sets the timer, unless it already fires early enough. A running step sets it when it finishes. */
+  /**
+   * Arms the timer, unless it is already due early enough. While an advance is running, the timer is armed when it
+   * finishes.
+   */
   #scheduleNext(): void {
     if (!this.#isRunning || this.#isStepping) return
     const at = this.#schedule.nextAt(this.#options.regionCount())

@@ -37,7 +37,7 @@ export interface ResolvedTsManagerDeps {
   readonly resolveLocks: AbandonedLockResolverDeps['resolveLocks']
 }
 
-/** Enough for about half a million locked keys. */
+/** Memory limit for tracking locks, enough for about half a million locked keys. */
 const maxLockBytes = MiB(64)
 
 /**
@@ -48,7 +48,7 @@ export class ResolvedTsManager {
   readonly timestamps: ResolvedTimestamps
   /** The safe timestamps for stale reads. All are 0 when `resolved-ts.enable` is false. */
   readonly safe: Pick<SafeTimestamps, 'at' | 'update'>
-  /** Methods that other stores and clients call. */
+  /** RPC methods: `CheckLeader` and `GetStoreSafeTS`. */
   readonly methods: readonly MethodBinding[]
   readonly #deps: ResolvedTsManagerDeps
   readonly #checkLeader: CheckLeaderClient

@@ -38,7 +38,7 @@ export class ResolvedTsReports {
     try {
       await placementDriver.reportResolvedTs(storeId, this.#lowest())
     } catch {
-      // PD is unreachable, which the heartbeats log. The next report supersedes this one.
+      // PD is unreachable, which the store heartbeat already logs. The next report replaces the failed one.
     }
     this.start()
   }

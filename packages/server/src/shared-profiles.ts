@@ -2,8 +2,8 @@ import type { HttpHandler, StoreId } from '@stratakv/core'
 import { pprofError } from './pprof/pprof-http.ts'
 
 /**
- * For a store that shares its process with another: responds with the id of the store that records the profiles of
- * both.
+ * Handles profile requests on a store that shares its process with the store that records the profiles. It returns an
+ * error naming that store.
  */
 export function sharedProfilesHttp(recordingStore: StoreId): HttpHandler {
   return ({ path }) =>

@@ -48,8 +48,7 @@ async function handleStatus(deps: StatusServerDeps, request: HttpRequest): Promi
 }
 
 /**
- * TiKV's response is always empty. This one lists the keys that need a restart, which the operator could not otherwise
- * see.
+ * Reloads the config file. Unlike TiKV's empty response, the response lists the changed keys that require a restart.
  */
 async function reloadConfig(config: LiveConfig): Promise<HttpResponse> {
   try {

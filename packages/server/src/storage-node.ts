@@ -80,14 +80,14 @@ export interface StorageNodeOptions {
   readonly signal?: AbortSignal
   /**
    * Adds process metrics (CPU, memory, event loop, garbage collection) to the node's metrics. Default: false. Set it
-   * only if the process is dedicated to this node: an embedding application usually has its own, and collection
-   * continues until the process exits.
+   * only if the process is dedicated to this node: an embedding application usually exports its own process metrics,
+   * and collection continues until the process exits.
    */
   readonly processMetrics?: boolean
   /**
    * Enables continuous CPU and heap profiling, as configured by `continuous-profiling.*`. Default: false. Profiles
-   * cover the whole process, so enable it on at most one node. Other nodes can pass that node here, so that their
-   * endpoints refer users to it.
+   * cover the whole process, so enable it on at most one node. Other nodes in the process can pass the profiling node
+   * here, so that their profile endpoints direct users to it.
    */
   readonly profiling?: boolean | StorageNode
   /**
@@ -153,7 +153,7 @@ export class StorageNode implements AsyncDisposable {
    * @throws InvalidArgumentError, ConfigValueError, JoinAddressError, JoinMissingError, IoBackendUnavailableError,
    * DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, MarkerCorruptionError,
    * EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterError, FaultsExposedError, or an error of
-   * the engine, PD or composeNode. Nothing is left open or locked then.
+   * the engine, PD or composeNode. On failure, everything is closed and the directory is unlocked.
    */
   static async open(options: StorageNodeOptions = {}, ...surplus: []): Promise<StorageNode> {
     checkArgument('options', options, optionsObject)
@@ -296,8 +296,9 @@ export class StorageNode implements AsyncDisposable {
   }
 
   /**
-   * Runs `work` in a transaction in this process, commits it, and returns the result of `work`. After a conflict with another transaction
-   * `work` runs again, so it must have no effects outside the transaction. @throws as `TikvClient.txn` does
+   * Runs `work` in a transaction in this process, commits it, and returns the result of `work`. After a conflict with
+   * another transaction `work` runs again, so it must have no effects outside the transaction. @throws the same errors
+   * as `TikvClient.txn`
    */
   txn<T, Mode extends TransactionMode = 'optimistic'>(
     work: (txn: TransactionByMode[Mode]) => Promise<T> | T,
@@ -322,7 +323,7 @@ export class StorageNode implements AsyncDisposable {
 
   /**
    * Returns a feed of the writes and deletes on all stores, in commit order, from now or from `from`. Raw keys are
-   * included only with API V2. @throws as `TikvClient.changes` does
+   * included only with API V2. @throws the same errors as `TikvClient.changes`
    */
   changes(options?: ChangesOptions, ...surplus: []): Changes {
     return this.#owned.node.changes(options, ...surplus)
@@ -340,8 +341,8 @@ export class StorageNode implements AsyncDisposable {
 
   /**
    * Resolves with the cause if the store or its PD member fails, usually because of a disk error. Close the node and
-   * check the disk. After a `DiskHangError`, exit the process instead: the node keeps its leaderships, and `close`
-   * would hang.
+   * check the disk. After a `DiskHangError`, exit the process instead: the node remains the leader of its regions, and
+   * `close` would hang.
    */
   get failed(): Promise<Error> {
     const { node, placementDriver, watchdog } = this.#owned
@@ -350,10 +351,7 @@ export class StorageNode implements AsyncDisposable {
     )
   }
 
-  /**
-   * The storage commands as functions. This is one layer below `txn` and `raw`: there are no retries, and the caller
-   * specifies the region.
-   */
+  /** The low-level storage API beneath `txn` and `raw`. It does not retry, and the caller specifies the region. */
   get storage(): Storage {
     return this.#owned.node.storage
   }
@@ -464,7 +462,7 @@ function openFaults(
 const minMemtableBytes = MiB(4)
 const maxMemtableBytes = MiB(32)
 
-/** Opens the engine and, if the node keeps its data on disk, the Raft log. Closes the engine again when the log cannot be opened. */
+/** Opens the KV engine and, for an on-disk node, the Raft log. Closes the engine if the log cannot be opened. */
 async function openEngines(
   deps: RaftLogDeps,
   directory: DataDirectory | undefined,

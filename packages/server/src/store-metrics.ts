@@ -2,11 +2,11 @@ import type { ColumnFamily, FlowSignals, StoreStats, Telemetry } from '@stratakv
 import type { KvFlow } from '@stratakv/raftstore'
 
 export interface StoreMetrics {
-  /** Bytes of each column family in the engine. */
+  /** Records the size of each column family, in bytes. */
   sizes(bytesOf: Iterable<readonly [ColumnFamily, number]>): void
   /** Records the stats that the store reports to PD. */
   report(stats: StoreStats, leaderCount: number): void
-  /** Bytes that were written and read since the store was opened. */
+  /** Records the total bytes written and read since the store was opened. */
   flow(total: Pick<KvFlow, 'bytesWritten' | 'bytesRead'>): void
   /** Records the engine's compaction backlog. */
   backlog(signals: FlowSignals | undefined): void

@@ -24,7 +24,7 @@ const maxPageSize = 1000
 /** Time limit of one scan, which is enough for about 100,000 locks. */
 const scanTimeoutMs = 1000
 
-/** Finds the locks that are on disk, in the regions that a store leads. */
+/** Scans the lock CF for the persisted locks in the regions that this store leads. */
 export class StoredLocks {
   readonly #deps: StoredLocksDeps
   #search: Promise<StoredLockList> | undefined
@@ -69,7 +69,7 @@ export class StoredLocks {
     }
   }
 
-  /** The locks of a page that are in regions which this store leads. The others are listed by the stores that lead theirs. */
+  /** Returns the locks of a page that belong to regions led by this store. Other stores report the rest. */
   #led(page: readonly LockRecord[]): FoundLock[] {
     return this.#deps
       .regions()
@@ -91,7 +91,7 @@ interface LockRecord {
   readonly record: Uint8Array
 }
 
-/** True when the region's range and that of the page overlap. */
+/** True if the region overlaps the key range of the page. */
 function overlaps({ startKey, endKey }: Region, page: readonly LockRecord[]): boolean {
   return (
     compareBytes(startKey, page.at(-1)!.key) <= 0 && (endKey.length === 0 || compareBytes(endKey, page[0]!.key) > 0)

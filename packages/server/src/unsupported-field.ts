@@ -1,16 +1,16 @@
 import { StrataError } from '@stratakv/core'
 
-/** A request sets a field, or an enum value, that would change its meaning and is not implemented. The request has had no effect. */
+/** A request uses an unimplemented field or enum value that cannot safely be ignored. The request was not executed. */
 export class UnsupportedFieldError extends StrataError {
   readonly code = 'UNSUPPORTED_FIELD'
 
-  /** @param field its name in the .proto file, with the value if other values are supported */
+  /** @param field the field's name in the .proto file, followed by its value if only that value is unsupported */
   constructor(field: string, advice: string) {
     super(`${field} is not supported: ${advice}`)
   }
 }
 
-/** Translates the value of an enum field. @throws UnsupportedFieldError for a value that `supported` does not have */
+/** Maps a protobuf enum value through `supported`. @throws UnsupportedFieldError if the value is not in `supported` */
 export function enumValue<T>(field: string, value: number, supported: Readonly<Partial<Record<number, T>>>): T {
   const found = supported[value]
   if (found !== undefined) return found

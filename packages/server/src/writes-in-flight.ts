@@ -5,9 +5,9 @@ import type { Storage } from '@stratakv/storage'
 /**
  * Exposes the in-flight writes whose timestamps this store chooses, for resolved-ts tracking.
  *
- * Async commit and one-phase commit choose a timestamp above `max_ts` and set in-memory locks in the same step. The
- * locks stay until the write is acknowledged, and the transaction commits above its start timestamp. Versioned raw
- * writes have no locks.
+ * Async commit and one-phase commit choose a timestamp above `max_ts` and acquire in-memory locks atomically. The locks
+ * stay until the write is acknowledged, and the transaction commits above its start timestamp. Versioned raw writes
+ * have no locks.
  */
 export function writesInFlight({
   concurrency,

@@ -15,9 +15,14 @@ export interface BatchTsoProviderDeps {
 }
 
 export interface BatchTsoProviderOptions {
-  /** `causal-ts.renew-interval`: taking a timestamp from a batch of this age fetches a new batch in the background. */
+  /**
+   * `causal-ts.renew-interval`: once the batch is this old, the next allocation prefetches a new batch in the
+   * background.
+   */
   readonly renewIntervalMs: number
-  /** `causal-ts.alloc-ahead-buffer`: how long a batch should last without PD. An older batch is discarded. */
+  /**
+   * `causal-ts.alloc-ahead-buffer`: the time span that one batch is sized for. A batch older than this is discarded.
+   */
   readonly allocAheadMs: number
   /**
    * `causal-ts.renew-batch-min-size` and `causal-ts.renew-batch-max-size`: bounds on the number of timestamps per
@@ -27,7 +32,7 @@ export interface BatchTsoProviderOptions {
   readonly maxBatchSize: number
 }
 
-/** TiKV's values. TiKV 6.1 has only the first and the third as settings; the other two are from 6.5. */
+/** TiKV's defaults. `alloc-ahead-buffer` and `renew-batch-max-size` were added in TiKV 6.5. */
 export const defaultBatchTsoProviderOptions: BatchTsoProviderOptions = {
   renewIntervalMs: 100,
   allocAheadMs: 3_000,
@@ -35,9 +40,11 @@ export const defaultBatchTsoProviderOptions: BatchTsoProviderOptions = {
   maxBatchSize: 8_192,
 }
 
-/** If PD has not responded within this time, callers waiting for timestamps are rejected. */
+/** Timeout of a TSO request to PD. When it expires, the callers waiting for timestamps are rejected. */
 const requestTimeoutMs = 1_000
-/** Maximum attempts when responses are stale because `startAbove` was called meanwhile. */
+/**
+ * Maximum number of attempts per fetch. A fetch is retried if a concurrent `startAbove` call made the response stale.
+ */
 const maxRequestCount = 3
 const unavailableMessage = 'failed to get timestamps from PD'
 
@@ -74,7 +81,7 @@ export class BatchTsoProvider {
     return timestamp
   }
 
-  /** Allocates only timestamps above this one from now on. */
+  /** Ensures that all timestamps allocated from now on are greater than `timestamp`. */
   startAbove(timestamp: Timestamp): void {
     if (timestamp < this.#next) return
     this.#next = timestamp + 1n

@@ -1,6 +1,6 @@
 import type { Telemetry } from '@stratakv/core'
 
-/** Counts a call of the storage API under TiKV's name for it. */
+/** Increments `tikv_storage_command_total` for a storage API call. `command` is TiKV's label for the call. */
 export type CommandCounter = (command: string) => void
 
 export function commandCounter(telemetry: Telemetry): CommandCounter {

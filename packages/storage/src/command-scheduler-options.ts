@@ -36,8 +36,8 @@ export interface CommandSchedulerOptions {
   /** `storage.max-key-size`. */
   readonly maxKeyBytes: number
   /**
-   * `raftstore.raft-entry-max-size`: a larger write is rejected before it is charged. The Kv may also reject smaller
-   * ones.
+   * `raftstore.raft-entry-max-size`: a write above this size is rejected before it is charged to flow control. The Kv
+   * may enforce a lower limit.
    */
   readonly raftEntryMaxBytes: number
 }

@@ -39,7 +39,10 @@ import { type WriteTimer, writeTimers } from './raft-metrics.ts'
 import { type SchedulerMetrics, type SchedulerStage, schedulerMetrics } from './scheduler-metrics.ts'
 import type { WriteWaits } from './slow-writes.ts'
 
-/** A command is rejected before it runs if its estimated size exceeds a Raft entry by more than this. */
+/**
+ * Tolerance for size estimates: a command is rejected up front only if its estimate exceeds the Raft entry size limit
+ * by more than this.
+ */
 const estimateMarginBytes = MiB(64)
 /** Heap usage of a running command per key, regardless of key length. Measured with rollbacks. */
 const heapBytesPerKey = 1024
@@ -56,7 +59,7 @@ const defaultDeadlineMs = 24 * 60 * 60 * 1000
 type Work<R> = Omit<WriteCommand<R>, 'process'> &
   (Pick<WriteCommand<R>, 'process'> | { readonly precomputed: WriteResult<R> })
 
-/** A command's wait for its latches. */
+/** The state of a command that is waiting for its latches. */
 interface Wait {
   readonly since: Instant
   readonly timer: Timer | undefined
@@ -86,8 +89,8 @@ interface Task<R> {
   ticket: LatchTicket | undefined
   wait: Wait | undefined
   /**
-   * Charged bytes that `#finish` refunds. 0 once the write is submitted to the Kv, unless it definitely was not
-   * applied.
+   * Flow control quota that `#finish` refunds. Reset to 0 when the write is submitted to the Kv, and restored if the
+   * write definitely was not applied.
    */
   refundableBytes: number
   guards: readonly KeyGuard[]
@@ -477,7 +480,7 @@ export class CommandScheduler {
         if (error instanceof RegionError) task.refundableBytes = chargedBytes
         else this.#writtenBytes += chargedBytes
         this.#endRemoval(task, error instanceof RegionError ? 'undo' : 'finish')
-        // After such an error, the store may keep serving reads without the write even though it was committed.
+        // After a store failure, the write may be committed but invisible to reads, so its memory locks must stay.
         if (error instanceof WriteOutcomeUnknownError && error.reason === 'failure') this.#keepGuards(task)
         this.#fail(task, error)
       },
@@ -564,7 +567,7 @@ export class CommandScheduler {
 
   #reportIfSlow<R>({ work, startedAt, waits, hasResponded }: Task<R>, durationMs: number): void {
     const { slowWrites } = this.#deps
-    // A caller that already has its response did not wait for the rest of the write.
+    // If the caller already has its response, it did not experience this latency.
     if (slowWrites === undefined || hasResponded || durationMs < slowWrites.thresholdMs) return
     slowWrites.add({ name: work.name, regionId: work.kv.regionId, startedAt, durationMs, waits })
   }

@@ -12,7 +12,7 @@ import type {
 } from '@stratakv/core'
 import type { ConcurrencyManager, KeyGuard } from './concurrency-manager.ts'
 
-/** What a write command may use besides the snapshot. */
+/** The dependencies and settings that a write command can use besides its snapshot. */
 export interface CommandEnv {
   readonly clock: Clock
   readonly concurrency: ConcurrencyManager
@@ -30,7 +30,7 @@ export interface CommandEnv {
   readonly checkSafePoint?: ((startTs: Timestamp) => void) | undefined
 }
 
-/** Changes that remove locks of one transaction. */
+/** The locks of one transaction that a write releases. */
 export interface ReleasedLocks {
   readonly startTs: Timestamp
   /** 0: the transaction was rolled back. */
@@ -59,7 +59,10 @@ export interface WriteResult<R> {
   readonly respondAt?: 'proposed'
   /** Passed to the `Kv` as `KvContext.addsData`. */
   readonly addsData?: boolean
-  /** Writes the changes instead of the `Kv`, with the same contract. Used to assign timestamps to raw versions. */
+  /**
+   * Replaces `Kv.write` for this write and has the same contract. API V2 uses it to assign timestamps to raw key
+   * versions.
+   */
   readonly writer?: Pick<Kv, 'write'>
   /**
    * True if the command needs another round: after `changes` are applied, `process` is called again with a new
@@ -74,7 +77,10 @@ export interface WriteResult<R> {
   readonly continue?: boolean
 }
 
-/** A write command: the keys that it touches, and a function that decides what to write. Use each object for one execution only. */
+/**
+ * A write command: the keys to latch, and a function that computes the changes. A command object can be executed only
+ * once.
+ */
 export interface WriteCommand<R> {
   /** TiKV's tag of the command, e.g. `prewrite`: the `type` label of its metrics. */
   readonly name: string
@@ -98,8 +104,8 @@ export interface WriteCommand<R> {
    */
   readonly isHighPriority: boolean
   /**
-   * Decides what to write. The snapshot must not be used after this has returned or resolved. If it throws or
-   * rejects, the command fails with that error and this round writes nothing.
+   * Computes the changes and the response (TiKV's `process_write`). The snapshot must not be used after this method has
+   * returned or resolved. If it throws or rejects, the command fails with that error and this round writes nothing.
    */
   process(snapshot: KvSnapshot, env: CommandEnv): MaybePromise<WriteResult<R>>
   /** The timestamp that PD must have reached before `Storage.execute` returns this response (commit wait); 0: none. */

@@ -12,7 +12,7 @@ export interface KeyGuard {
   release(): void
 }
 
-/** Throws to reject the read. */
+/** Checks whether a memory lock conflicts with a read, and throws if it does. */
 export type LockCheck = (lock: Lock, key: Uint8Array) => void
 
 /**
@@ -21,11 +21,14 @@ export type LockCheck = (lock: Lock, key: Uint8Array) => void
  *
  * A reader raises max_ts, then checks the locks, then takes its snapshot. A writer computes min_commit_ts above max_ts
  * and sets its lock in one synchronous step, and only then writes. So either the reader came first and the commit
- * timestamp is above its own, or it sees the lock. That step must not contain an await: every method here is
+ * timestamp is above its read timestamp, or it sees the lock. That step must not contain an await: every method here is
  * synchronous, so consecutive calls are atomic on the event loop.
  */
 export interface ConcurrencyManager {
-  /** Prevents reads at future timestamps from pushing commit timestamps into the future. */
+  /**
+   * Upper bound on `max_ts`, derived from PD's TSO. Prevents reads at future timestamps from pushing commit timestamps
+   * into the future.
+   */
   readonly bound: Omit<MaxTs, 'value' | 'update'>
   maxTs(): Timestamp
   /** Raises `max_ts` to `timestamp`. `maxTimestamp` means "read the newest" and is ignored. */
@@ -134,7 +137,8 @@ export function createConcurrencyManager(deps?: MaxTsDeps): ConcurrencyManager {
 
     checkRange(start, end, check) {
       if (entries.length === 0) return
-      // A check that calls back into the table could shift the entries under the index; the checks of the read path are pure.
+      // `check` must not modify the table, which would invalidate the index. The read path's checks have no side
+      // effects.
       for (let index = lowerBound(start); index < entries.length; index++) {
         const { key, lock } = entries[index]!
         if (end.length !== 0 && compareBytes(key, end) >= 0) return

@@ -21,7 +21,10 @@ export function withCursor<T>(
 /** Number of entries visited between clock checks. */
 const entriesPerClockCheck = 64
 
-/** Visits all entries within the cursor's bounds, in the given order, until `visit` returns false. Pauses between slices. */
+/**
+ * Visits all entries within the cursor's bounds, in the given order, until `visit` returns false. Yields to the event
+ * loop between time slices.
+ */
 export function walk(
   cursor: EngineIterator,
   order: 'ascending' | 'descending',

@@ -1,6 +1,6 @@
 import { StrataError, type Timestamp, toHex } from '@stratakv/core'
 
-/** A raw key is longer than `storage.max-key-size`, as the client sent it. */
+/** A raw key, as sent by the client, is longer than `storage.max-key-size`. */
 export class RawKeyTooLargeError extends StrataError {
   readonly code = 'KV:Storage:KeyTooLarge'
   readonly keyBytes: number

@@ -2,7 +2,7 @@ import type { Clock, Instant } from '@stratakv/core'
 import type { ExecuteOptions } from './command-scheduler-options.ts'
 import type { RequestContext } from './request.ts'
 
-/** The parts of a request's context that can end it early. */
+/** The fields of a request context that can abort the request. */
 export type ExecutionLimits = Pick<RequestContext, 'maxExecutionDurationMs' | 'signal'>
 
 /** The request's deadline, counted from now; `undefined` if it has no time limit. */

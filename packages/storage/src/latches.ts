@@ -32,9 +32,9 @@ interface Ticket extends LatchTicket {
   released: boolean
   /** Ascending, without duplicates. */
   readonly slots: readonly number[]
-  /** Slots `[0, takenCount)` are held. The ticket is queued for `slots[takenCount]`. */
+  /** Slots `[0, acquiredCount)` are held. The ticket is queued for `slots[acquiredCount]`. */
   takenCount: number
-  /** The next ticket in this one's wait queue. A ticket is in at most one queue. */
+  /** The next ticket in the same wait queue. A ticket is in at most one queue. */
   next: Ticket | undefined
   readonly onHeld: () => void
 }

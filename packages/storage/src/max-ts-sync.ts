@@ -29,9 +29,9 @@ const retryMs = 500
  */
 export class MaxTsSync implements RegionObserver {
   readonly #deps: MaxTsSyncDeps
-  /** Regions that this store leads, and since which term. */
+  /** The regions that this store leads, each with the term in which it was elected. */
   readonly #led = new Map<RegionId, Term>()
-  /** Regions that are not synced yet. The symbol identifies the call of `#begin` that added the region. */
+  /** Regions that are not synced yet. The symbol identifies the call of `#startSync` that added the region. */
   readonly #pending = new Map<RegionId, symbol>()
   /** Regions split from a synced region that this store leads, and that have not had a leader yet. */
   readonly #splitChildren = new Set<RegionId>()
@@ -47,7 +47,7 @@ export class MaxTsSync implements RegionObserver {
 
   onBecomeLeader({ id }: Region, term: Term, isFirst: boolean): void {
     this.#led.set(id, term)
-    // All earlier reads of a newly split region were served by its parent.
+    // All earlier reads of a newly split region were served by its parent, so `max_ts` already covers them.
     if (this.#splitChildren.delete(id) && isFirst) this.#deps.concurrency.setMaxTsSynced(id, true)
     else this.#begin(id)
   }
@@ -75,8 +75,8 @@ export class MaxTsSync implements RegionObserver {
   }
 
   /**
-   * Resolves when the PD request for all regions whose leadership this store gained before the call has succeeded or
-   * failed. Failed requests are retried until one succeeds.
+   * Waits for the current TSO request, which covers every region that this store has become leader of so far. Resolves
+   * even if the request fails; it is then retried in the background.
    */
   awaitAttempt(): Promise<void> {
     return this.#attempt

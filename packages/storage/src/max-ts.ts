@@ -23,10 +23,12 @@ const commitWaitPollMs = 20
 const maxCommitWaitMs = 2000
 
 /**
- * `max_ts`, the highest timestamp that a store has served a read at, checked against PD in the background.
+ * Tracks `max_ts`, the highest timestamp at which this store has served a read, and validates it against PD in the
+ * background.
  *
- * Async commits and one-phase commits are placed above `max_ts`, so a read in the future would move them to where no reader sees them.
- * Reads are neither rejected nor delayed, and no wall clock is consulted. Three rules make a future read harmless instead:
+ * Async and one-phase commits get a timestamp above `max_ts`, so a read at a future timestamp would push them into the
+ * future, where they are invisible to current readers. Such reads are neither rejected nor delayed, and no wall clock
+ * is consulted. Instead, three rules make them harmless:
  * - A timestamp from PD is above all valid reads that arrived before it was requested, so it replaces them in `max_ts`.
  * - Until then, a transaction that would commit above {@link limit} falls back to two-phase commit.
  * - A commit below the limit is acknowledged only when PD has reached its timestamp: see {@link awaitIssued}.
@@ -38,11 +40,14 @@ export class MaxTs {
   #sinceRequest: Timestamp = 0n
   #issued: Timestamp = 0n
   #limit: Timestamp
-  /** Halfway to the limit, so that four PD requests per second keep the limit ahead of valid reads. */
+  /**
+   * A `max_ts` above this triggers a refresh. It is halfway to the limit, so four PD requests per second keep the limit
+   * ahead of valid reads.
+   */
   #refreshAbove: Timestamp = maxDrift / 2n
   #request: Promise<void> | undefined
   #abandonRequest: (() => void) | undefined
-  /** Set while the last request has failed. */
+  /** Earliest time of the next request after a failure; `undefined` if the last request succeeded. */
   #retryAt: Instant | undefined
   #isClosed = false
 
@@ -90,14 +95,18 @@ export class MaxTs {
     const deadline = clock.now() + maxCommitWaitMs
     for (let attempt = 0; !this.isIssued(timestamp); attempt++) {
       if (this.#isClosed || clock.now() >= deadline) return false
-      // The first attempt may join a request that is older than the timestamp. The second confirms any valid one.
+      // The first attempt may join a request that was sent before `timestamp` was allocated. The second confirms any
+      // valid timestamp, so back off only after that.
       if (attempt >= 2) await sleep(clock, commitWaitPollMs)
       await this.refresh()
     }
     return true
   }
 
-  /** Requests a timestamp from PD, or joins the request in flight. While PD is failing, returns nothing to wait for. Never rejects. */
+  /**
+   * Requests a timestamp from PD, or joins the request in flight. Returns `undefined` while requests to PD are failing,
+   * so that callers do not wait. Never rejects.
+   */
   refresh(): Promise<void> | undefined {
     const deps = this.#deps
     if (deps === undefined || this.#isClosed) return undefined
@@ -116,7 +125,7 @@ export class MaxTs {
     const timestamp = await new Promise<Timestamp | undefined>((resolve, reject) => {
       this.#abandonRequest = () => resolve(undefined)
       placementDriver.timestamps(1).then(resolve, reject)
-      // Heartbeats report the failures of PD.
+      // Not logged here: the heartbeats already report PD failures.
     }).catch(() => undefined)
     timeout.cancel()
     this.#request = undefined

@@ -37,7 +37,7 @@ class NewestVersions implements EngineReader {
   }
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
-    // The bounds end with the key, so an engine that reads ahead stops there.
+    // The upper bound covers only this key's versions, which stops the engine's readahead there.
     const cursor = this.#source.iterate(cf, {
       lowerBound: key,
       upperBound: versionsEnd(key),
@@ -97,9 +97,9 @@ type ValueReader = (versionKey: Uint8Array) => MaybePromise<Uint8Array | undefin
 class NewestVersionsCursor implements EngineIterator {
   readonly #inner: EngineIterator
   readonly #density: VersionDensity
-  /** Present when the inner cursor has keys only. Older versions then cost no more than their keys. */
+  /** Set if the inner cursor is key-only. Values are then read separately, and only for the newest versions. */
   readonly #readValue: ValueReader | undefined
-  /** Number of versions and of keys passed. */
+  /** Number of versions and keys visited so far. */
   #versionCount = 0
   #keyCount = 0
   /** The current key, without its timestamp. */

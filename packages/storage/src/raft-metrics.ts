@@ -114,7 +114,7 @@ export function timedSnapshots(kv: Kv, { clock, telemetry }: RaftMetricsDeps): K
       } catch (error) {
         throw countFailure(error)
       }
-      // Nearly every snapshot is available synchronously, which saves reading the clock.
+      // Nearly every snapshot is available synchronously. Record 0 for those without reading the clock.
       if (isPromise(snapshot)) return awaited(snapshot)
       seconds.observe(0, 'snapshot')
       return snapshot
@@ -123,7 +123,7 @@ export function timedSnapshots(kv: Kv, { clock, telemetry }: RaftMetricsDeps): K
   }
 }
 
-/** TiKV's name of an error, such as `err_not_leader`. */
+/** TiKV's `status` label for an error, such as `err_not_leader`. */
 function statusOf(error: unknown): string {
   if (error instanceof RegionNotFoundError) return 'err_region_not_found'
   return error instanceof RegionError ? error.code.replace('REGION', 'err').toLowerCase() : 'err_other'

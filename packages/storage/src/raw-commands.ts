@@ -3,16 +3,16 @@ import type { WriteCommand } from './command.ts'
 import { changesBytes } from './command-admission.ts'
 import type { RawCompareAndSwapResponse } from './raw-request.ts'
 
-/** Input of a compare-and-swap. `change` is in its stored form, `previousValue` is the client's. */
+/** Input of a compare-and-swap. `change` is encoded for storage; `previousValue` is a user value. */
 export interface CompareAndSwapInput {
   readonly kv: KvContext
   readonly change: KeyChange
   readonly previousValue: Uint8Array | undefined
   /** See `WriteResult.writer`. */
   readonly writer: Pick<Kv, 'write'>
-  /** See `rawRecords`. */
+  /** Wraps a snapshot in a raw key reader: see `createRawReader`. */
   records(source: EngineReader): EngineReader
-  /** Converts a stored value to the client's; `undefined` when it has expired. */
+  /** Decodes a stored value into the user value; `undefined` if it has expired. */
   decode(stored: Uint8Array): Uint8Array | undefined
 }
 
@@ -40,7 +40,7 @@ export function compareAndSwapCommand(input: CompareAndSwapInput): WriteCommand<
   }
 }
 
-/** Raw puts and deletes that must not take place between the read and the write of a compare-and-swap. */
+/** Writes raw puts and deletes under latches, so that they are serialized with compare-and-swap operations. */
 export function atomicStoreCommand(
   kv: KvContext,
   changes: readonly KeyChange[],

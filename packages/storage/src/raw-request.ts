@@ -106,7 +106,7 @@ export interface RawPair {
   readonly value: Uint8Array
 }
 
-/** Result of one get among several that are served together. If there is neither a value nor an error, the key was not found. */
+/** Result of one get in a batch of gets. If there is neither a value nor an error, the key was not found. */
 export interface RawGetOutcome {
   readonly value?: Uint8Array
   readonly error?: StrataError

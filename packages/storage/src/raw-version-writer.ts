@@ -20,13 +20,13 @@ export interface RawVersionWriterDeps {
 }
 
 /**
- * Writes raw data as versions. A write gets its timestamp only when it is submitted to the Kv: it may wait for
- * admission first, and the resolved timestamp must stay below every write that has one.
+ * Writes versioned raw data. A write is assigned its timestamp only when it is submitted to the Kv, not while it waits
+ * for admission, because a write that has a timestamp holds back the resolved timestamp.
  *
  * If one write of a key finishes before another starts, the second has the higher timestamp, even across a leader
  * change. To ensure this, a new leader uses only timestamps that PD allocated after its election (see
- * {@link MaxTsSync}), and a write is bound to the term in which its timestamp was taken (TiKV 6.5 `src/storage/mod.rs`,
- * raw_put).
+ * {@link MaxTsSync}), and a write is bound to the term in which its timestamp was allocated (TiKV 6.5
+ * `src/storage/mod.rs`, raw_put).
  */
 export class RawVersionWriter implements Pick<Kv, 'write'> {
   readonly #deps: RawVersionWriterDeps
@@ -36,8 +36,10 @@ export class RawVersionWriter implements Pick<Kv, 'write'> {
   }
 
   /**
-   * `Kv.write` for changes whose put keys come from `ApiVersion.encodeRawKey`: they become versions with one new timestamp.
-   * @throws MaxTimestampNotSyncedError, ServerIsBusyError when there are no timestamps. The changes are not written then
+   * Like `Kv.write`, but appends one newly allocated timestamp to the key of every put. The keys must come from
+   * `ApiVersion.encodeRawKey`.
+   * @throws MaxTimestampNotSyncedError, or ServerIsBusyError if no timestamp is available. Nothing is written in either
+   * case
    */
   async write(context: KvContext, changes: readonly Modify[], onStage?: (stage: WriteStage) => void): Promise<void> {
     const { kv, format, inFlight, maxTsSync } = this.#deps
@@ -74,8 +76,9 @@ export class RawVersionWriter implements Pick<Kv, 'write'> {
 }
 
 /**
- * False if the write may still take effect on this store. After a failure the store is unusable, so its writes may stay
- * in flight forever. A destroyed replica is recreated from a snapshot that either includes the write or does not.
+ * True if the write can no longer take effect on this store. That is so after a region error, and after the replica was
+ * destroyed, because a new replica starts from a snapshot. After a store failure it is false: the store is unusable, so
+ * its writes may stay registered as in flight forever.
  */
 function isOutcomeFinal(error: unknown): boolean {
   return error instanceof RegionError || (error instanceof WriteOutcomeUnknownError && error.reason === 'replica-gone')

@@ -63,7 +63,7 @@ import { repeatTimes, startTimeSlice, type TimeSlice } from './time-slice.ts'
 import { unixSeconds } from './unix-seconds.ts'
 import { VersionDensity } from './version-density.ts'
 
-/** Number of keys that a batch get reads between checks of its reply budget and time slice. */
+/** Number of keys that a batch get reads between checks of its response size budget and time slice. */
 const pageKeyCount = 256
 
 export interface RawStoreDeps {
@@ -431,7 +431,9 @@ export class RawStore {
     }
   }
 
-  /** Checks the request, and writes the changes that `decide` returns. With `forCas` the write acquires latches. */
+  /**
+   * Checks the request, and writes the changes that `buildChanges` returns. With `forCas` the write acquires latches.
+   */
   #store(
     command: string,
     request: RawRequest,
@@ -453,7 +455,7 @@ export class RawStore {
     }
   }
 
-  /** The keys whose expired values must not be deleted while these changes are written: see `expiredValues`. */
+  /** The keys to latch so that the TTL checker cannot delete them during this write: see `ttlGcStrategy`. */
   #latchesOf(changes: readonly KeyChange[]): readonly Uint8Array[] {
     const { hasTtl, rawVersions } = this.#deps.apiVersion
     return hasTtl && rawVersions === undefined ? changes.map(({ key }) => key) : []
@@ -491,7 +493,7 @@ export class RawStore {
     return rawRecords(this.#deps.apiVersion, source, this.#density)
   }
 
-  /** Converts a stored value to the client's; `undefined` when there is none, or when it has expired. */
+  /** Decodes a stored value into the user value; `undefined` if there is none or it has expired. */
   #decode(stored: Uint8Array | undefined): Uint8Array | undefined {
     if (stored === undefined) return undefined
     const { apiVersion } = this.#deps

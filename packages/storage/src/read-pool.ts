@@ -1,8 +1,8 @@
 import { type Clock, checkArgument, is, sleep } from '@stratakv/core'
 
-/** A read whose run time, excluding pauses, exceeds this counts as long. */
+/** Run time, excluding pauses, above which a read gets low priority. */
 const longMs = 50
-/** Every n-th slice goes to the oldest read, even if shorter ones are waiting, to prevent starvation. */
+/** One in this many time slices is given to the oldest read regardless of its priority, to prevent starvation. */
 const oldestEvery = 4
 
 /** A read that did not finish within its first time slice. */

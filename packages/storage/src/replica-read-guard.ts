@@ -3,7 +3,7 @@ import { checkMemoryLockConflict, decodeLock, encodeLock, KeyIsLockedError, lock
 import type { ConcurrencyManager } from './concurrency-manager.ts'
 
 /**
- * Runs on the leader for a follower read, and does what it does for its own reads: raises `max_ts`, then checks for
+ * Creates the leader's check for follower reads. As for a local read, it raises `max_ts` and then checks for
  * conflicting memory locks (TiKV `src/server/raftkv.rs`, ReplicaReadLockChecker).
  *
  * A rejection encodes the lock: the key length in 4 bytes, the encoded key, and the lock record in its on-disk format.

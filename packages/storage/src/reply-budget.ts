@@ -18,12 +18,12 @@ export interface ReplyLimits {
   readonly quota: ByteQuota
 }
 
-/** Counted for each pair besides its key and value, so that many tiny pairs reach the limit too. */
+/** Fixed overhead charged per pair, so that the limit also applies to many tiny pairs. */
 const pairOverheadBytes = 16
 
 /**
- * Results up to this size are exempt from the shared quota. Otherwise clients that do not read their responses could
- * starve small requests.
+ * Results up to this size are never rejected by the shared quota. Otherwise clients that do not read their responses
+ * could starve small requests.
  */
 const maxSmallBytes = KiB(64)
 

@@ -35,7 +35,7 @@ export interface ReadContext extends RequestContext {
   readonly committedLocks?: readonly Timestamp[]
 }
 
-/** Keys in this request and in those below are raw. Do not modify them until the call has ended. */
+/** All keys in the requests of this file are raw (not encoded). Do not modify them until the call has completed. */
 export interface GetRequest {
   readonly context: ReadContext
   readonly key: Uint8Array
@@ -62,7 +62,7 @@ export interface ScanRequest {
   readonly keyOnly?: boolean
   /** True: scan in descending order. */
   readonly reverse?: boolean
-  /** n > 0: every n-th visible key, beginning with the first. */
+  /** If n > 0, returns only every n-th visible key, starting with the first. */
   readonly sampleStep?: number
 }
 

@@ -5,15 +5,15 @@ import { type Instant, is, type RegionId } from '@stratakv/core'
  * loop.
  */
 export interface WriteWaits {
-  /** For other commands with the same keys. */
+  /** Waiting for latches held by other commands. */
   readonly latchesMs: number
-  /** For a snapshot of the region. */
+  /** Waiting for a region snapshot. */
   readonly snapshotMs: number
-  /** For engine reads. */
+  /** Waiting for engine reads. */
   readonly readMs: number
-  /** For flow control, because compaction is behind. */
+  /** Throttled by flow control because of a compaction backlog. */
   readonly flowControlMs: number
-  /** For the write itself: log append, replication to a quorum, and apply. */
+  /** Waiting for Raft: log append, replication to a quorum, and apply. */
   readonly logMs: number
 }
 

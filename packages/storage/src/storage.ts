@@ -122,15 +122,16 @@ export interface StorageOptions {
   readonly readSliceMs: number
   /** `pessimistic-txn.*`. Read for each request, so the object may be modified at any time. */
   readonly pessimisticLocks: PessimisticLockOptions
-  /** `causal-ts.*`: the timestamps of raw data, if the API version keeps versions of it. */
+  /** `causal-ts.*`: timestamp allocation for raw writes, if the API version has versioned raw keys. */
   readonly rawTimestamps: BatchTsoProviderOptions
 }
 
 const defaultResponseQuotaBytes = MiB(256)
 
 /**
- * TiKV 6.1's defaults. The limits that TiKV does not have are chosen as follows: the bookkeeping of 65,536 commands takes about 100 MiB,
- * as much as the writes in flight; 64 MiB is six times what TiKV sends in one gRPC message; and 5 ms is what TiKV calls a light read.
+ * TiKV 6.1's defaults. Rationale for the limits that TiKV does not have: 65,536 commands need about 100 MiB of
+ * bookkeeping, which matches the pending write threshold; 64 MiB is six times TiKV's maximum gRPC message size; and 5
+ * ms is TiKV's threshold for a light read task.
  */
 export const defaultStorageOptions: StorageOptions = {
   maxKeyBytes: KiB(8),
@@ -201,7 +202,7 @@ export class Storage {
   readonly concurrency: ConcurrencyManager
   /** Checks follower reads of the regions that this store leads. The `Kv` needs it to support follower reads. */
   readonly replicaReadGuard: ReplicaReadGuard
-  /** The raw writes that resolved timestamps must stay below. There are none if raw data has no versions. */
+  /** In-flight raw writes, which hold back the resolved timestamp. Always empty if raw keys are not versioned. */
   readonly rawWritesInFlight: RawWritesInFlight
   readonly #deps: StorageDeps
   readonly #pessimisticLocks: PessimisticLockOptions
@@ -245,7 +246,8 @@ export class Storage {
   }
 
   /**
-   * The raw commands of another API version, on the same data. Both versions must not write the same keys.
+   * Creates a raw store that accesses the same data with another API version. The two stores must not write the same
+   * keys.
    * @param maxKeyBytes default: `storage.max-key-size`
    */
   rawIn(apiVersion: ApiVersion, maxKeyBytes?: number): RawStore {

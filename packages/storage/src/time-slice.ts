@@ -79,7 +79,10 @@ export function repeatTimes(
   return repeat(slice, () => chain(visit(index), () => ++index < count))
 }
 
-/** This is a loop, because a chain of promises would grow with every step. */
+/**
+ * The asynchronous part of `repeat`. Uses a loop instead of recursion, because a promise chain would grow with every
+ * step.
+ */
 async function repeatLater(
   slice: TimeSlice,
   step: () => MaybePromise<boolean>,

@@ -149,7 +149,7 @@ export class TxnReads {
 
   scanLock({ context, startKey, endKey, maxVersion, limit }: ScanLockRequest): MaybePromise<readonly LockInfo[]> {
     const { concurrency, commandCounter } = this.#deps
-    // The API version is not checked, as in TiKV: garbage collection scans whole regions, with the keys of all versions.
+    // As in TiKV, the API version is not checked: GC scans the locks of whole regions, regardless of key format.
     commandCounter('scan_lock')
     const range = boundsOf(startKey, endKey, false)
     concurrency.updateMaxTs(maxVersion)
@@ -279,7 +279,10 @@ interface Bounds {
   readonly end: Uint8Array
 }
 
-/** True when a follower may serve the read, and the store of the leader has to check it. Read committed ignores locks. */
+/**
+ * True if the read may be served by a follower, so that the leader must check its memory locks. Read committed ignores
+ * locks.
+ */
 function needsGuard({ kv, isolation }: ReadContext): boolean {
   return kv.replicaRead === true && isolation !== 'rc'
 }

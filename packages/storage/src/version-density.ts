@@ -1,20 +1,23 @@
 /** Weight of one scan in the moving average, which therefore reflects about the last ten scans. */
 const weight = 0.1
-/** Scans of fewer keys are not representative and are ignored. */
+/** Minimum number of keys for a scan to be sampled. Shorter scans are not representative. */
 const minKeyCount = 8
-/** Version counts vary between keys, and reading slightly too much costs less than a second read. */
+/**
+ * Safety factor for readahead. Version counts vary between keys, and reading slightly too much is cheaper than a second
+ * read.
+ */
 const margin = 1.1
 /** At this many versions per key, fetching only the newest values separately is cheaper than reading all values. */
 const versionsPerKeyHigh = 3
 
 /**
- * Moving average of versions per raw key in recent scans. Engine readahead counts entries, which are versions; sized by
- * the number of keys, it would read too few at first and then far too many.
+ * Moving average of the number of versions per raw key in recent scans, used to size engine readahead. Readahead counts
+ * versions, so a size based on the key count alone would be too small at first and then grow far too large.
  */
 export class VersionDensity {
   #versionsPerKey = 1
 
-  /** Entries that an engine has to read for this many keys. */
+  /** Estimated number of engine entries (versions) that must be read to get `keyCount` keys. */
   entriesFor(keyCount: number): number {
     return Math.ceil(keyCount * (1 + (this.#versionsPerKey - 1) * margin))
   }

@@ -20,7 +20,10 @@ export class VersionsInFlight implements RawWritesInFlight {
     return lowest
   }
 
-  /** The timestamp of a write that begins now; `undefined` when there is none: see {@link refill}. */
+  /**
+   * Allocates a timestamp and registers the write as in flight. Returns `undefined` if no timestamp is available: call
+   * {@link refill} and retry.
+   */
   begin(regionId: RegionId): Timestamp | undefined {
     // Taking and registering the timestamp is one synchronous step, so the resolved timestamp cannot pass it in
     // between.

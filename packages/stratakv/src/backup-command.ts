@@ -31,7 +31,7 @@ interface BackupFlags extends SecurityFlags, KeyspaceFlags {
   readonly json?: boolean
 }
 
-/** The dependencies of backup and restore, except for the cluster. */
+/** Creates the dependencies of backup and restore, except for the cluster connection. */
 export function backupTools() {
   const clock = systemClock()
   const line = new ProgressLine(process.stderr, clock)
@@ -45,7 +45,7 @@ export function backupTools() {
   }
 }
 
-/** `stratakv backup <dir>` and `stratakv backup verify <dir>`. */
+/** Defines `stratakv backup <dir>` and `stratakv backup verify <dir>`. */
 export function backupCommand(): Command {
   return new Command('backup')
     .description(

@@ -26,7 +26,7 @@ export function addFaultFlags(command: Command, isHidden = false): Command {
     new Option('--fault-seed <number>', 'random seed; the same seed injects the same faults (default: random)'),
     new Option(
       '--faults-exposed',
-      'allow fault injection on a node that other machines can reach (they can then break it)',
+      'allow fault injection on a node that is reachable from other machines (unsafe: any client can inject faults)',
     ),
   ]
   for (const flag of flags) command.addOption(flag.hideHelp(isHidden))

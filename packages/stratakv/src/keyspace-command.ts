@@ -29,7 +29,7 @@ interface KeyspacePage {
 /** Keyspaces per request. */
 const pageSize = 1000
 
-/** An entry of a keyspace's config is not written as `key=value`. */
+/** A keyspace config entry is not in `key=value` form. */
 class ConfigEntryError extends StrataError {
   readonly code = 'STRATAKV_KEYSPACE_CONFIG_ENTRY'
   constructor(entry: string) {

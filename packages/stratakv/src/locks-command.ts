@@ -18,7 +18,7 @@ class NoLocksReportError extends StrataError {
   readonly code = 'STRATAKV_NO_LOCKS_REPORT'
 }
 
-/** A store that does not respond within this time is skipped. */
+/** Per-store request timeout. A store that times out is skipped. */
 const requestTimeoutMs = 5000
 
 /** `stratakv locks` shows the locks of a running cluster. */
@@ -62,8 +62,9 @@ function showLocks(flags: LocksFlags): Promise<void> {
 }
 
 /**
- * @param token the cluster's access token. A store that is reachable from other machines requires it or a client
- * certificate.
+ * Fetches the locks of a store from its status port. Returns the error instead of throwing it.
+ * @param token the cluster's access token. A store that is reachable from other machines requires this token or a
+ * client certificate.
  */
 async function fetchLocks(
   { statusAddress }: StoreMeta,

@@ -15,7 +15,7 @@ interface Row {
 
 const headings: Row = { key: 'KEY', holder: 'LOCKED BY', waiters: ['WAITING'] }
 
-/** Longer keys are truncated, so that a line fits on the screen. */
+/** Maximum displayed key length. Longer keys are truncated. */
 const maxKeyChars = 60
 
 /**

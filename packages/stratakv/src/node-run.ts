@@ -74,7 +74,8 @@ export async function runNode({ checked, configFile, data, faults }: RunNodeOpti
 async function failure(node: StorageNode): Promise<string> {
   const error = await node.failed
   if (error instanceof DiskHangError) {
-    // The log file may be on that disk, and `process.exit` would wait for the threads that are blocked on it.
+    // Bypass the logger and `process.exit`: the log file may be on the hung disk, and `process.exit` would wait for
+    // the threads that are blocked on that disk.
     process.stderr.write(`error: ${error.message}\n`)
     process.kill(process.pid, 'SIGKILL')
     // PID 1 in a container cannot kill itself.
@@ -92,7 +93,7 @@ export function warnAboutUnknownKeys(unknownKeys: readonly UnknownKey[], logger:
   }
 }
 
-/** Opens the log that `log.*` describes. @throws LogFileError */
+/** Creates the logger from the `log.*` configuration keys. @throws LogFileError */
 export function openLog(config: Config): Logger {
   const path = config['log.file.filename']
   const output =
@@ -140,7 +141,7 @@ export function stopSignal(): Promise<string> {
     }
     // The stores of `playground --processes` are child processes and exit with the playground.
     process.once('disconnect', () => resolve('parent process exited'))
-    // Without this, the listener would keep the process alive.
+    // Do not let the IPC channel keep the process alive.
     process.channel?.unref()
   })
 }
@@ -155,7 +156,7 @@ function formatBanner(node: StorageNode, endpoints: Endpoints, data: string, fau
   const { pd, store, status, dashboard } = endpoints
   const isSecured = node.config['security.cert-path'] !== ''
   const join = node.config['embedded-pd.join']
-  // A client that knows all members can start while one of them is down.
+  // List every PD member, so that a client can connect while one of them is down.
   const pds = join.length > 0 ? join : [pd]
   const scheme = isSecured ? 'https' : 'http'
   const faults =

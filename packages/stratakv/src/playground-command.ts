@@ -22,8 +22,8 @@ const maxPort = 65_535
 const maxStoreCount = 100
 
 /**
- * Shorter intervals than in production, so that the cluster reacts within seconds. The configuration file can override
- * them.
+ * Tick intervals that are shorter than the production defaults, so that the cluster reacts within seconds. The
+ * configuration file can override them.
  */
 const fastTickDefaults: KeyValues = {
   'raftstore.raft-base-tick-interval': '100ms',
@@ -111,8 +111,8 @@ function clusterRun(flags: PlaygroundFlags, storeCount: number, faults: FaultSet
 }
 
 /**
- * Returns the gRPC or status address of the store with zero-based index `at`. `--base-port` is PD's port, and each
- * store uses the next two.
+ * Returns the gRPC address (`offset` 1) or status address (`offset` 2) of the store with the zero-based `index`.
+ * `--base-port` is PD's port, and each store uses the next two ports.
  */
 function addressOf(basePort: string | undefined, at: number, offset: 1 | 2, defaultPort: number): string {
   const base = basePort === undefined ? undefined : Number(basePort)

@@ -1,6 +1,6 @@
 import type { Clock, Instant } from '@stratakv/core'
 
-/** The part of a stream that {@link ProgressLine} uses. It is standard error outside tests. */
+/** The subset of a writable stream that {@link ProgressLine} needs. In production it is standard error. */
 export interface ProgressOutput {
   readonly isTTY?: boolean
   write(text: string): unknown
@@ -24,7 +24,10 @@ export class ProgressLine {
     this.#clock = clock
   }
 
-  /** Shows `text`, unless the previous update was too recent. @param isLast always shows the text and ends the line */
+  /**
+   * Shows `text`, unless the previous update was too recent. @param isFinal if true, skips the throttling and ends the
+   * line
+   */
   show(text: string, isLast = false): void {
     const isTerminal = this.#output.isTTY === true
     const now = this.#clock.now()

@@ -18,7 +18,7 @@ interface RestoreFlags extends SecurityFlags, KeyspaceFlags {
 const rateLimits = { min: KiB(1), max: GiB(1024) } as const
 const maxConcurrency = 64
 
-/** `stratakv restore <dir>`. */
+/** Defines `stratakv restore <dir>`. */
 export function restoreCommand(): Command {
   return new Command('restore')
     .description(

@@ -80,7 +80,7 @@ function runServer(flags: ServerFlags): Promise<void> {
       'embedded-pd.join': flags.join?.split(','),
     }
     const checked = nodeConfig({ file: flags.config, flags: { ...Object.fromEntries(given), ...engine, ...pd } })
-    // Nothing can be written back to standard input.
+    // Online configuration changes cannot be written back to standard input.
     const configFile = flags.config === '-' ? undefined : flags.config
     const data = flags.memory ? 'in memory' : checked.config['storage.data-dir']
     await runNode({ checked, configFile, data, faults: parseFaultFlags(flags) })

@@ -102,7 +102,7 @@ async function showScreen(deps: SampleDeps, table: TopTable, intervalMs: number)
         before = after
         problem = ''
       } catch (error) {
-        // PD may be changing its leader. Keep showing the last values.
+        // A PD leader election may be in progress. Keep showing the last values.
         problem = error instanceof Error ? error.message : String(error)
       }
       if (end.signal.aborted) break

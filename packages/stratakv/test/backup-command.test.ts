@@ -49,7 +49,7 @@ describe('stratakv backup and restore', { tags: 'long' }, () => {
     // This node has no status port from which the command could read the TTL setting.
     expect(run('backup', backup, '--raw', '--pd', source.pd)).toMatchObject({
       status: 1,
-      stderr: expect.stringMatching(/^error: .*--no-ttl\n$/),
+      stderr: expect.stringMatching(/^error: .*--no-ttl\)\n$/),
     })
     const taken = run('backup', backup, '--raw', '--no-ttl', '--pd', source.pd, '--json')
     expect(taken).toMatchObject({ status: 0 })

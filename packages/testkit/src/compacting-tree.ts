@@ -9,7 +9,7 @@ import {
 } from '@stratakv/core'
 
 export interface CompactingTreeOptions {
-  /** Size of a full memtable, and of the file at level 0 that it becomes. */
+  /** Size of a full memtable, and of the level-0 file that it is flushed to. */
   readonly memtableBytes: number
   /** Disk write throughput available to flushes and compaction. */
   readonly bytesPerSecond: number
@@ -18,7 +18,7 @@ export interface CompactingTreeOptions {
 }
 
 interface Job {
-  /** Level whose data the job moves one level down. */
+  /** Input level of the compaction. */
   readonly level: number
   readonly movedBytes: number
   readonly movedFiles: number
@@ -50,10 +50,10 @@ export class CompactingTree implements FlowSignals {
   readonly #memtableBytes: number
   readonly #dataBytes: number
   #memtable = 0
-  /** What is left to write of the full memtable that is being flushed. */
+  /** Bytes of the immutable memtable that remain to be flushed. */
   #flushing = 0
   #level0Files = 0
-  /** Bytes of each level from 1 on. */
+  /** Size of each level in bytes, starting with level 1. */
   readonly #levels: number[] = [0, 0, 0, 0, 0, 0]
   #job: Job | undefined
 
@@ -65,7 +65,7 @@ export class CompactingTree implements FlowSignals {
     this.bytesPerSecond = bytesPerSecond
   }
 
-  /** True while a writer would have to wait. */
+  /** True during a write stop: the memtable is full and cannot be flushed yet. */
   get isStopped(): boolean {
     if (this.#memtable < this.#memtableBytes) return false
     return this.#flushing > 0 || this.#level0Files >= stallThresholds.level0Files.stop

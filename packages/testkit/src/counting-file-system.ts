@@ -3,13 +3,13 @@ import { type FileCall, type FileOperation, fileOperations, InterceptedFileSyste
 
 export interface CountingFileSystemOptions {
   /**
-   * Minimum number of recent entries that the log keeps. Older ones are dropped when it reaches twice this size.
-   * Default: 100,000.
+   * Minimum number of recent entries that the log keeps. Older entries are dropped when the log reaches twice this
+   * size. Default: 100,000.
    */
   readonly maxLogEntries?: number
 }
 
-/** An entry of the log: a call that began or ended, or a note of the test. */
+/** A log entry: the start or end of a call, or a note added by the test. */
 export type FileEvent =
   | {
       readonly phase: 'start' | 'done' | 'failed'
@@ -26,7 +26,7 @@ export type FileEvent =
  */
 export interface CountingFileSystem extends FileSystem {
   readonly inner: FileSystem
-  /** Numbers of calls that succeeded. */
+  /** Number of successful calls per operation. */
   readonly counts: Readonly<Record<FileOperation, number>>
   readonly readBytes: number
   readonly writtenBytes: number

@@ -2,8 +2,8 @@ import type { Anomaly, AnomalyType, HistoryTxn } from './snapshot-history.ts'
 import { strongComponents } from './strong-components.ts'
 
 /**
- * How a transaction depends on an earlier one. `ww`: it wrote the next version of a key. `wr`: it read what the other wrote. `rw`: it
- * overwrote the version that the other had read (anti-dependency).
+ * How a transaction B depends on an earlier transaction A. `ww`: B wrote the version of a key that follows A's. `wr`: B
+ * read what A wrote. `rw`: B overwrote a version that A had read (anti-dependency).
  */
 type Dependency = 'ww' | 'wr' | 'rw'
 
@@ -55,7 +55,10 @@ export class DependencyGraph {
     if (from !== to && this.#edges.has(to)) this.#edges.get(from)?.push({ to, kind })
   }
 
-  /** In most histories few edges are part of a cycle, and following the others would dominate the search time. */
+  /**
+   * Removes the edges between different strongly connected components. In most histories few edges are part of a cycle,
+   * and following the rest would dominate the search time.
+   */
   #dropEdgesOutsideCycles(): void {
     const successors = new Map([...this.#edges].map(([id, edges]) => [id, edges.map(({ to }) => to)]))
     const components = strongComponents(successors)
@@ -83,8 +86,9 @@ export class DependencyGraph {
   }
 
   /**
-   * Searches a path from `start` back to itself, breadth first, with at most `maxAntiCount` anti-dependencies. A transaction may be visited
-   * several times: the rest of the path depends on whether it was reached by an anti-dependency, and on how many there were before.
+   * Searches breadth-first for a cycle through `start` with at most `maxAntiCount` anti-dependencies. A transaction may
+   * be visited several times, because the search state also includes whether it was reached by an anti-dependency and
+   * how many have been used.
    */
   #pathBack(start: number, follows: (kind: Dependency) => boolean, maxAntiCount: number): number[] | undefined {
     interface SearchNode {

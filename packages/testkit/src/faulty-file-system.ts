@@ -20,7 +20,8 @@ import { type FileCall, InterceptedFileSystem } from './intercepted-file-system.
 
 export interface FaultyFileSystemOptions {
   /**
-   * Decides which calls fail for rules with a `probability`, how much a failed write writes, and which bit is flipped.
+   * RNG that selects the failing calls of rules with a `probability`, the length of partial writes, and the bit to
+   * flip.
    */
   readonly random: Random
   /** Rules that are active from the start. */

@@ -231,5 +231,5 @@ class BreakingStream<Req, Res> implements RpcCallStream<Req, Res> {
 }
 
 function lost(): RpcStatusError {
-  return new RpcStatusError(rpcStatus.unavailable, 'the connection broke (injected)')
+  return new RpcStatusError(rpcStatus.unavailable, 'connection lost (injected fault)')
 }

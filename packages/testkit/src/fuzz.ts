@@ -69,8 +69,8 @@ const defaultMaxInputBytes = 2048
 const maxOutcomeCount = 65_536
 const maxOutcomeChars = 400
 /**
- * Only accepted inputs with a new outcome, and every 16th other one, are checked, because a check takes ten times as
- * long as decoding.
+ * Sampling interval for `check`, which takes ten times as long as decoding. It runs on every accepted input with a new
+ * outcome, and on every 16th accepted input otherwise.
  */
 const checkEvery = 16
 

@@ -5,7 +5,7 @@
  * @packageDocumentation
  */
 
-// Defined in core, because a node that injects faults needs it too. Exported here as well, for tests.
+// Defined in core, because fault injection in a running node needs it too. Re-exported here for tests.
 export { type SeededRandom, seededRandom } from '@stratakv/core'
 export { CompactingTree, type CompactingTreeOptions } from './compacting-tree.ts'
 export {

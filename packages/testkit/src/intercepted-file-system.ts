@@ -14,7 +14,7 @@ import {
 
 /**
  * The operations of FileSystem and File, as named in rules and logs. A write with `sync` is forwarded as two
- * operations, `write` and then `sync`, so that each can fail and a test can cut the power between them.
+ * operations, `write` and then `sync`, so that each can fail and a test can simulate a power failure between them.
  */
 export const fileOperations = [
   'open',

@@ -41,7 +41,7 @@ export interface LocalKvOptions {
   readonly locks?: MemoryLocks
 }
 
-/** What each change adds to the size of a write, besides its key and value. */
+/** Bytes that each change adds to the size of a write, in addition to its key and value. */
 const changeOverheadBytes = 16
 
 export const localKvOptionsCheck = is.object<LocalKvOptions>({
@@ -53,9 +53,10 @@ export const localKvOptionsCheck = is.object<LocalKvOptions>({
 })
 
 /**
- * A {@link Kv} without replication, for tests of transactions, and for benchmarks that compare Raft with it. Each region has one peer,
- * which is always the leader, and a write is committed when the engine has synced it. Requests are checked in the same order as by a Raft
- * peer of TiKV (components/raftstore/src/store/fsm/peer.rs, pre-propose checks), so that clients get the same region errors.
+ * A {@link Kv} without replication, for transaction tests and as a baseline in Raft benchmarks. Each region has one
+ * peer, which is always the leader, and a write is committed when the engine has synced it. Requests are checked in the
+ * same order as by a TiKV peer (components/raftstore/src/store/fsm/peer.rs, pre-propose checks), so that clients get
+ * the same region errors.
  */
 export class LocalKv implements Kv {
   /** May be replaced at any time, e.g. to simulate a split. The data does not move. */

@@ -28,7 +28,7 @@ type LeaderLocation = 'here' | 'elsewhere'
 interface LocalRegion {
   region: Region
   term: Term
-  /** Index of the newest write. */
+  /** Log index of the latest write. */
   index: LogIndex
   leaderLocation: LeaderLocation
   /** True once the region has had a leader on any store. */
@@ -40,7 +40,7 @@ interface LocalRegion {
  * `RegionObserver` in the same order as a real store, so observers can be tested without one.
  *
  * This store initially leads all regions. While another store leads a region, requests here fail with NotLeaderError,
- * and {@link elsewhere} serves them. Both share the same engine. Writes and region changes are serialized in call
+ * and {@link otherStore} serves them. Both share the same engine. Writes and region changes are serialized in call
  * order.
  */
 export class LocalRegions implements Kv {

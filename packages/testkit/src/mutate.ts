@@ -1,8 +1,11 @@
 import { checkArgument, checkBytes, is, type Random, randomBelow } from '@stratakv/core'
 
-/** Byte values at which decoders of lengths, counters and types often fail. */
+/** Boundary byte values that often break the decoding of lengths, counters and type tags. */
 const interestingBytes = Uint8Array.of(0x00, 0x01, 0x7f, 0x80, 0xfe, 0xff)
-/** Numbers at which decoders often fail: varints of 2^32 - 1, 2^53, 2^63, 2^64 - 1 and one that is too long; then lengths of fixed size. */
+/**
+ * Encoded boundary values that often break decoders: varints of 2^32 - 1, 2^53, 2^63 and 2^64 - 1, an overlong varint,
+ * and fixed-width lengths.
+ */
 const interestingSequences: readonly Uint8Array[] = [
   Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x0f),
   Uint8Array.of(0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x10),

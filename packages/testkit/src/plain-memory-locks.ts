@@ -9,7 +9,7 @@ import {
 } from '@stratakv/core'
 
 export interface PlainMemoryLocksOptions {
-  /** Locks beyond this number are rejected. Default: no limit. */
+  /** Maximum number of locks; further ones are rejected. Default: no limit. */
   readonly maxLockCount?: number
 }
 

@@ -50,7 +50,10 @@ function seedRange(count: number): [first: number, last: number] {
   return [first, last]
 }
 
-/** The file that called this one, relative to the current directory. Undefined if the stack trace does not show it. */
+/**
+ * Returns the path of the calling test file, relative to the current directory, or undefined if the stack trace does
+ * not show it.
+ */
 function callerFile(stack: string | undefined): string | undefined {
   const paths = (stack ?? '')
     .split('\n')

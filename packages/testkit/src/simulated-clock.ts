@@ -34,15 +34,15 @@ export interface SimulatedClock extends Clock {
    * when no timer is left
    */
   settle<T>(promise: Promise<T>, withinMs: number): Promise<T>
-  /** Changes the wall clock by `ms`, which may be negative. Timers are not affected. */
+  /** Steps the wall clock by `ms`, which may be negative. Timers are not affected. */
   stepWall(ms: number): void
-  /** All timers that have not fired, in the order in which they will. */
+  /** All pending timers, in firing order. */
   pendingTimers(): readonly PendingTimer[]
   /** Call this at the end of a test. @throws TimersPendingError when a timer has neither fired nor been cancelled */
   assertIdle(): void
 }
 
-/** Timers are left that have neither fired nor been cancelled. */
+/** Some timers have neither fired nor been cancelled. */
 export class TimersPendingError extends StrataError {
   readonly code = 'TESTKIT_TIMERS_PENDING'
   readonly timers: readonly PendingTimer[]

@@ -1,9 +1,10 @@
 import { is, type Timestamp } from '@stratakv/core'
 
 /**
- * A transaction as its client saw it. The value of each key is a list, and each write appends the id of its transaction. So a list shows
- * which transactions wrote the key, and in which order. Anomalies can be found from the lists alone, without knowing when each transaction
- * ran (Kingsbury and Alvaro, "Elle", section 4).
+ * A transaction as observed by its client in a list-append workload. The value of each key is a list, and each write
+ * appends the id of its transaction. So a list shows which transactions wrote the key, and in which order. Anomalies
+ * can be found from the lists alone, without knowing when each transaction ran (Kingsbury and Alvaro, "Elle", section
+ * 4).
  */
 export interface HistoryTxn {
   /** Unique in the history, not 0. */
@@ -18,7 +19,7 @@ export interface HistoryTxn {
   readonly commitTs?: Timestamp
   /** The lists that the transaction read, by key. Reads after its own writes to a key are omitted. */
   readonly reads: ReadonlyMap<string, readonly number[]>
-  /** How often the transaction appended its id, by key. */
+  /** Number of times that the transaction appended its id, by key. */
   readonly appends: ReadonlyMap<string, number>
 }
 

@@ -3,11 +3,15 @@ import type { PlantedBug } from './planted-bugs.ts'
 
 export interface HuntOptions {
   readonly firstSeed: number
-  /** A bug that survives this many seeds is not caught. */
+  /** Maximum number of seeds to run per bug. If all of them pass, the bug is reported as not caught. */
   readonly maxSeedCount: number
 }
 
-/** Plants each bug in turn, runs seeds until one fails, and prints a Markdown table. @returns the names of the bugs that were not caught */
+/**
+ * Mutation testing: plants each bug in turn, runs seeds until one fails, and prints a Markdown table.
+ *
+ * @returns the names of the bugs that were not caught
+ */
 export async function huntBugs(
   bugs: readonly PlantedBug[],
   options: HuntOptions,
@@ -38,7 +42,7 @@ async function hunt(bug: PlantedBug, { firstSeed, maxSeedCount }: HuntOptions, c
       if (unrelated !== undefined) throw new Error(`seed ${seed} also fails without the bug: ${unrelated}`)
       return `${seed - firstSeed + 1} | ${violation.split('\n')[0]!.slice(0, 160)}`
     }
-    throw new Error(`${maxSeedCount} seeds are clean`)
+    throw new Error(`all ${maxSeedCount} seeds passed`)
   } finally {
     await runner.close()
   }

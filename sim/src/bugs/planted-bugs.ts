@@ -1,20 +1,23 @@
 import type { SeedOptions } from '../run-seed.ts'
 
 export interface CodeChange {
-  /** A source file below `packages/`. Default: the bug's `file`. */
+  /** Path of the source file, relative to `packages/`. Default: the bug's `file`. */
   readonly file?: string
   /** Must occur exactly once in the file. */
   readonly find: string
   readonly replacement: string
 }
 
-/** A bug that is put into the simulator's bundle of the production code. The code itself has no switch for it. */
+/**
+ * A source mutation that is applied to the simulator's bundle of the production code, to verify that the simulator
+ * detects the bug. The production code has no switch for it.
+ */
 export interface PlantedBug extends CodeChange {
   readonly name: string
   readonly summary: string
   readonly file: string
   readonly more?: readonly CodeChange[]
-  /** Narrows the search of `--bugs`. If omitted, random seeds with nothing forced must find the bug. */
+  /** Seed options that narrow the search of `--bugs`. If omitted, unconstrained random seeds must find the bug. */
   readonly hunt?: SeedOptions
 }
 
@@ -84,7 +87,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'one-phase-commit-fills-disk',
-    summary: 'a one-phase commit of short values passes the disk-space gate',
+    summary: 'a one-phase commit of short values bypasses the disk-space check',
     file: 'raftstore/src/raft-kv.ts',
     find: 'rejectionReason(changes, context.addsData)',
     replacement: 'rejectionReason(changes)',
@@ -116,7 +119,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'long-lease',
-    summary: 'a lease lasts eight times too long, beyond the election timeout',
+    summary: 'a lease lasts eight times as long as it should, beyond the election timeout',
     file: 'raft/src/lease.ts',
     find: 'sentAt + this.#durationMs',
     replacement: 'sentAt + 8 * this.#durationMs',
@@ -148,7 +151,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'write-in-new-term',
-    summary: 'a command writes in the current term, although it read in an earlier one',
+    summary: 'a command writes in the current term, although it took its snapshot in an earlier term',
     file: 'storage/src/command-scheduler.ts',
     find: 'epoch: snapshot.region?.epoch, term: snapshot.term }',
     replacement: 'epoch: snapshot.region?.epoch }',
@@ -240,7 +243,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'unbounded-max-ts',
-    summary: 'a read at a future timestamp pushes later commits into the future, where no reader sees them',
+    summary: 'a read at a future timestamp pushes later commit timestamps into the future, where no reader sees them',
     file: 'storage/src/storage.ts',
     find: 'createConcurrencyManager(deps)',
     replacement: 'createConcurrencyManager()',
@@ -248,7 +251,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'no-commit-wait',
-    summary: 'a commit that a read has pushed slightly ahead of PD is acknowledged before readers can see it',
+    summary:
+      'a commit whose timestamp a read has pushed slightly ahead of the TSO is acknowledged before readers can see it',
     file: 'storage/src/storage.ts',
     find: 'command.commitWaitTs === undefined',
     replacement: 'true',
@@ -256,7 +260,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'read-below-safe-point',
-    summary: 'a read below the GC safe point returns what GC has left',
+    summary: 'a read below the GC safe point succeeds and returns whichever versions GC has not removed',
     file: 'storage/src/gc/safe-point-guard.ts',
     find: 'timestamp < this.#safePoint',
     replacement: 'false',
@@ -320,7 +324,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'two-pd-clusters',
-    summary: 'a standalone PD node assumes that the members that do not respond are empty',
+    summary: 'a standalone PD node assumes that unresponsive members have no data',
     file: 'pd-scheduler/src/member/group-discovery.ts',
     find: 'if (silent.length > 0)',
     replacement: 'if (silent.length > 0 && ownCluster === undefined)',
@@ -352,7 +356,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'deposed-timestamps',
-    summary: 'a PD member allocates timestamps after its lease has expired, although another may be the leader',
+    summary: 'a PD member allocates timestamps after its lease has expired, although another member may be the leader',
     file: 'pd-scheduler/src/member/member-node.ts',
     find: 'return this.leadingTerm === term && this.#lease.isValid(term)',
     replacement: 'return this.leadingTerm === term',

@@ -8,7 +8,7 @@ export interface FollowedKeys {
   readonly maxBufferBytes?: number | undefined
 }
 
-/** Replays a change stream into a map. If the stream has missed nothing, the map equals the store at the checkpoint. */
+/** Replays a change stream into a map. If no change was lost, the map equals the stored data as of the checkpoint. */
 export class ChangeReplay {
   readonly values = new Map<string, string>()
   /** All changes of each key. */
@@ -19,7 +19,7 @@ export class ChangeReplay {
   #checkpoint: Timestamp
   #batches: AsyncIterator<ChangeBatch> | undefined
 
-  /** @param from the keys are empty at this timestamp */
+  /** @param from timestamp at which the stream starts; the watched range must be empty at that timestamp */
   constructor(keys: FollowedKeys, from: Timestamp) {
     this.#keys = keys
     this.#checkpoint = from
@@ -29,7 +29,7 @@ export class ChangeReplay {
     return this.#checkpoint
   }
 
-  /** Applies the next batch and returns its number of changes. Rejects if the stream ends, which it must not. */
+  /** Applies the next batch and returns the number of changes in it. Rejects if the stream ends unexpectedly. */
   async next(client: TikvClient): Promise<number> {
     this.#batches ??= client
       .changes({ ...this.#keys, from: this.#checkpoint })
@@ -58,14 +58,17 @@ export class ChangeReplay {
     this.#checkpoint = checkpoint
   }
 
-  /** Closes the stream. The next call of `next` opens another at the checkpoint, as a restarted application would. */
+  /** Closes the stream. The next call to `next` resumes from the checkpoint, as a restarted application would. */
   async disconnect(): Promise<void> {
     const batches = this.#batches
     this.#batches = undefined
     await batches?.return?.()
   }
 
-  /** Compares a key's changes with its stored versions, because a later write hides a lost change from a snapshot. */
+  /**
+   * Compares the changes delivered for a key with its MVCC versions. Comparing snapshots would miss a lost change that
+   * was later overwritten.
+   */
   checkHistory(key: string, versions: readonly KeyVersion[]): void {
     const delivered = this.history.get(key) ?? []
     const committed = versions

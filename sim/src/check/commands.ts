@@ -1,8 +1,8 @@
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 
 /**
- * Describes a store that still has pending write commands; `undefined` if none has. Clients time out, so they do not
- * reveal a command that never finishes and holds its latches forever.
+ * Describes the first store that still has pending write commands, or returns `undefined`. Client timeouts would
+ * otherwise mask a command that never finishes and holds its latches forever.
  */
 export async function findStuckCommands(cluster: SimulatedCluster): Promise<string | undefined> {
   for (const { host, running } of cluster.machines) {

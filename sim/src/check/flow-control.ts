@@ -3,7 +3,7 @@ import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 
 /**
  * Checks that throttling has ended once writes have stopped and all disks are fast, and that flow control has charged
- * exactly the bytes written. Otherwise it would throttle clients for writes that never happened. Returns the first
+ * exactly the bytes written (overcharging would throttle clients for writes that never happened). Returns the first
  * problem found.
  */
 export async function findFlowControlProblem({ clock, machines }: SimulatedCluster): Promise<string | undefined> {

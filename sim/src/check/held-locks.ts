@@ -3,16 +3,17 @@ import { transferLeadership } from '../world/leadership.ts'
 import { boundaryKey, regionKey } from '../world/region-keys.ts'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 
-/** Keys that no workload uses. The second is after the split key. */
+/** Keys that no workload uses, one on each side of `splitKey`. */
 const keys = ['t/held/a', 't/held/z'] as const
 const splitKey = 't/held/m'
 const maxStepMs = 20_000
 const roundCount = 2
 
 /**
- * Checks that in-memory pessimistic locks survive leader transfers, splits and merges. They may be lost when a store
- * fails, and the transaction then fails too, so no other check notices a loss. Here the cluster is healthy, so a rival
- * must not acquire the locks and the commit must succeed. Returns a description of the loss, or `undefined`.
+ * Checks that in-memory pessimistic locks survive leader transfers, splits and merges. Losing them in a store failure
+ * is allowed and only aborts the transaction, so no other check detects a loss. Here the cluster is healthy, so a
+ * competing transaction must not acquire the locks and the commit must succeed. Returns a description of the loss, or
+ * `undefined`.
  */
 export async function findLostLocks(cluster: SimulatedCluster, holder: TikvClient, rival: TikvClient) {
   const { clock } = cluster
@@ -36,8 +37,8 @@ export async function findLostLocks(cluster: SimulatedCluster, holder: TikvClien
 }
 
 /**
- * Ends a transaction while its region has another leader. When leadership returns, the first leader must not have the
- * lock in memory again.
+ * Transfers the leader, rolls the transaction back, and transfers the leader back. The original leader must not have
+ * the transaction's lock in memory.
  */
 async function findRevivedLock(cluster: SimulatedCluster, holder: TikvClient): Promise<string | undefined> {
   const { clock, machines } = cluster
@@ -77,7 +78,7 @@ async function steal(client: TikvClient): Promise<string | undefined> {
 
 interface PlannedChange {
   readonly name: string
-  /** Does nothing when the change is not possible now. */
+  /** Does nothing if the change is currently impossible. */
   readonly run: (cluster: SimulatedCluster) => Promise<void>
 }
 
@@ -114,13 +115,16 @@ async function merge(cluster: SimulatedCluster): Promise<void> {
   })
 }
 
-/** The regions of both keys, as PD knows them. */
+/** The regions that contain the two keys, according to PD. */
 function regionsOf({ pd, apiVersion }: SimulatedCluster) {
   const [first, last] = keys.map((key) => pd.regions.byKey(regionKey(apiVersion, 'txn', key))!)
   return [first!, last!] as const
 }
 
-/** Also waits until PD knows a region for both keys. It has a gap between the reports of the two halves of a split. */
+/**
+ * Waits until `condition` holds and PD has a region for both keys. PD's region tree has a hole between the heartbeats
+ * of the two halves of a split.
+ */
 async function waitUntil(cluster: SimulatedCluster, condition: () => boolean): Promise<void> {
   const isDone = () => regionsOf(cluster).every((region) => region !== undefined) && condition()
   for (let waitedMs = 0; waitedMs < maxStepMs && !isDone(); waitedMs += 10) await cluster.clock.advance(10)

@@ -25,11 +25,11 @@ export function findLinearizabilityViolation(
   const returns = operations.map(({ returnedAt }) => returnedAt ?? Number.POSITIVE_INFINITY)
   const seen = new Set<string>()
   const isDone = new Array<boolean>(operations.length).fill(false)
-  /** The order so far, with the state before each operation. */
+  /** The linearization so far, with the register value before each operation. */
   const path: { at: number; before: string }[] = []
   let state = initial
   let furthest = { count: 0, state, first: 0 }
-  /** The operation that is tried next. */
+  /** Index from which to search for the next candidate. */
   let from = 0
   for (;;) {
     const next = candidate(from)
@@ -38,7 +38,7 @@ export function findLinearizabilityViolation(
       const undone = path.pop()
       if (undone === undefined) {
         const stuck = JSON.stringify(operations.slice(furthest.first, furthest.first + 3))
-        return `${furthest.count} of ${operations.length} operations fit, the value is then ${furthest.state}; the next operations are ${stuck}`
+        return `${furthest.count} of ${operations.length} operations can be linearized, leaving the value ${furthest.state}; the next operations are ${stuck}`
       }
       isDone[undone.at] = false
       state = undone.before
@@ -63,8 +63,8 @@ export function findLinearizabilityViolation(
   }
 
   /**
-   * The first operation from `start` on that could be next: it matches the value, and was invoked before any remaining
-   * operation returned.
+   * Returns the index of the first operation from `start` that can be linearized next: it matches the register value,
+   * and was invoked before any remaining operation returned.
    */
   function candidate(start: number): number | undefined {
     let earliestReturn = Number.POSITIVE_INFINITY
@@ -82,7 +82,10 @@ export function findLinearizabilityViolation(
     return state === (operation.type === 'read' ? operation.value : operation.previous)
   }
 
-  /** Encodes the set of linearized operations: the length of the done prefix, and the indexes done after it. */
+  /**
+   * Encodes the set of linearized operations as the length of the linearized prefix plus the linearized indexes after
+   * it.
+   */
   function signature(): string {
     const low = isDone.indexOf(false)
     if (low < 0) return 'all'

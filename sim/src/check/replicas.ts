@@ -15,8 +15,8 @@ import type { StoreProcess } from '../world/simulated-store.ts'
 const dataFamilies: readonly ColumnFamily[] = ['default', 'lock', 'write']
 
 /**
- * Describes the first replica that is missing or differs, or data that a store should not have; `undefined` if there is
- * none.
+ * Describes the first missing or inconsistent replica, or stale data on a store. Returns `undefined` if all replicas
+ * are consistent.
  */
 export async function findReplicaMismatch(cluster: SimulatedCluster): Promise<string | undefined> {
   const { regionCount, replicatedCount, voterCount } = cluster.pd.replication()

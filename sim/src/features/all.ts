@@ -12,7 +12,7 @@ import { schedulingFeatures } from './scheduling.ts'
 import { storeFaultFeatures } from './store-faults.ts'
 import { workloadFeatures } from './workloads.ts'
 
-/** Where two features set the same option, the later one wins. */
+/** If two features set the same option, the later feature wins. */
 export const allFeatures: readonly Feature[] = [
   ...configurationFeatures,
   ...workloadFeatures,

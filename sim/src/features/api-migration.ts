@@ -9,12 +9,15 @@ import { workloadFeatures } from './workloads.ts'
 const splitKeys = ['b', 'g/2', 'n', 'u']
 const maxFinishMs = 120_000
 
-/** The migration to API V2 under writes, transactions and faults. It must end once the faults are healed. */
+/**
+ * Runs the API V2 migration concurrently with writes, transactions and faults. The migration must end once the faults
+ * are healed.
+ */
 export const apiMigrationFeature: Feature = {
   name: 'api-migration',
   kind: 'workload',
   probability: 0.15,
-  // Other workloads keep one API version, and their transactions would stop the migration.
+  // Other workloads assume a fixed API version, and their transactions would block the migration.
   excludes: ['api-v2', 'disk-space', 'gc', ...workloadFeatures.map(({ name }) => name)],
   create(random, enabled) {
     const workload = new ApiMigrationWorkload(random)
@@ -33,7 +36,7 @@ export const apiMigrationFeature: Feature = {
         if (!enabled.has('splits') || randomBelow(random, 10) > 0) return
         const key = encodeBytes(toV2Key(new TextEncoder().encode(pick(random, splitKeys))))
         const region = pd.regions.byKey(key)?.region
-        if (region !== undefined && pd.coordinator.split(region.id, 'use-keys', [key])) count('split among copies')
+        if (region !== undefined && pd.coordinator.split(region.id, 'use-keys', [key])) count('split of migrated keys')
       },
       async finish({ cluster: { clock, machines, pdMachines }, count }) {
         count(`migration at "${workload.stage}" after the last fault`)

@@ -11,7 +11,7 @@ function configuration(name: string, probability: number, config: (random: Seede
 export const configurationFeatures: readonly Feature[] = [
   configuration('api-v2', 0.3, () => ({ 'storage.api-version': 2, 'storage.enable-ttl': true })),
   configuration('hibernation', 0.5, () => ({ 'raftstore.hibernate-regions': true })),
-  // A replica that was down then needs a snapshot.
+  // With a short Raft log, a replica that was down needs a snapshot to catch up.
   configuration('short-logs', 0.5, () => ({ 'raftstore.raft-log-gc-count-limit': 30 })),
   configuration('io-pool', 0.6, (random) => ({ 'raftstore.store-io-pool-size': pick(random, [0, 2]) })),
   configuration('tikv-flow-control', 0.5, () => ({ 'storage.flow-control.policy': 'tikv-6.1' })),
@@ -25,7 +25,7 @@ export const configurationFeatures: readonly Feature[] = [
     probability: 0.3,
     create: (random) => ({ cluster: { storeCount: 4 + randomBelow(random, 2) } }),
   },
-  // As on a busy event loop: messages pile up between Raft's poll rounds, and other work runs in between.
+  // Simulates a busy event loop: messages accumulate between Raft poll rounds, and other work runs in between.
   {
     name: 'deferred-polls',
     kind: 'setup',
@@ -43,7 +43,7 @@ export const configurationFeatures: readonly Feature[] = [
     kind: 'setup',
     probability: 1,
     create(random) {
-      // Only some at a time, because a tiny limit can keep the one behind it from ever being reached.
+      // Lower only some of the limits per seed, because one tiny limit can prevent another from ever being reached.
       const draw = (name: string, values: readonly number[]) => {
         const own = random.fork(name)
         return randomBelow(own, 3) === 0 ? pick(own, values) : undefined
@@ -58,7 +58,7 @@ export const configurationFeatures: readonly Feature[] = [
     },
   },
   {
-    // The cache holds all keys of a seed, so with it hardly any read waits for a slow disk.
+    // The record cache holds all keys of a seed, so almost no read reaches a slow disk unless the cache is disabled.
     name: 'no-record-cache',
     kind: 'setup',
     probability: 0.3,

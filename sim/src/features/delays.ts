@@ -6,7 +6,9 @@ import type { Feature } from './feature.ts'
 
 const maxLateMs = 3500
 
-/** Faults of individual RPCs. They last through all rounds, on top of the faults. */
+/**
+ * Delays and duplicates individual RPCs. These features stay active in all rounds, in addition to each round's fault.
+ */
 export const delayFeatures: readonly Feature[] = [
   {
     name: 'delayed-streams',
@@ -34,7 +36,7 @@ export const delayFeatures: readonly Feature[] = [
     },
   },
   {
-    // Locks stay for seconds, while their transaction may be committed already.
+    // Delays commit requests, so locks remain for seconds even though their transaction may already be committed.
     name: 'slow-commits',
     kind: 'setup',
     probability: 0.2,
@@ -60,7 +62,8 @@ export const delayFeatures: readonly Feature[] = [
       prepare({ cluster, count }) {
         const oneIn = pick(random, [10, 40])
         cluster.network.rpcFaults.lateCopies = (path) => {
-          // Not plain raw writes: as in TiKV, nothing keeps a late copy from overwriting a newer value.
+          // Plain raw writes are excluded: as in TiKV, nothing prevents a delayed duplicate from overwriting a newer
+          // value.
           if (!/^\/(tikvpb.Tikv\/(Kv|RawCompareAndSwap)|pdpb)/.test(path) || randomBelow(random, oneIn) > 0)
             return undefined
           count('late request')
@@ -71,7 +74,7 @@ export const delayFeatures: readonly Feature[] = [
       },
       async finish({ cluster }) {
         cluster.network.rpcFaults.lateCopies = undefined
-        // No copy may arrive during the final checks.
+        // Drain the delayed duplicates, so that none arrives during the final checks.
         await cluster.clock.advance(maxLateMs)
       },
     }),

@@ -5,7 +5,10 @@ import { type Feature, type FeatureContext, fault } from './feature.ts'
 
 const reserveBytes = MiB(1)
 
-/** Free space falls to and below `storage.reserve-space`. Stores must reject new data then, and accept it again afterwards. */
+/**
+ * Lowers the free disk space to or below `storage.reserve-space`. Stores must reject new data, and accept it again once
+ * space is available.
+ */
 export const diskSpaceFeature: Feature = {
   name: 'disk-space',
   kind: 'faults',
@@ -31,7 +34,8 @@ export const diskSpaceFeature: Feature = {
         fault('disk full', () => {
           leadingStore(context).disk.behavior.availableBytes = randomBelow(random, reserveBytes)
         }),
-        // The gate then closes based on its own count of written bytes, and opens again with each report.
+        // A store then rejects writes based on its own count of bytes written, and accepts them again after each disk
+        // usage update.
         fault('disks nearly full', () => {
           for (const { disk } of context.cluster.machines)
             disk.behavior.availableBytes = reserveBytes + randomBelow(random, KiB(8))

@@ -5,13 +5,17 @@ import type { Feature } from './feature.ts'
 export interface FeatureChoice {
   /** Features that the seed must have. */
   readonly features?: readonly string[] | undefined
-  /** Features that it must not have. */
+  /** Features that the seed must not have. */
   readonly without?: readonly string[] | undefined
-  /** Draws no features beyond `features` and what they require. */
+  /** If true, selects only `features` and their dependencies, with no random additions. */
   readonly only?: boolean | undefined
 }
 
-/** The features of one seed, in the order of `all`. @throws Error for unknown names and for forced features that exclude each other */
+/**
+ * Selects the features of one seed, in the order of `all`.
+ *
+ * @throws Error for unknown names and for mutually exclusive forced features
+ */
 export function drawFeatures(all: readonly Feature[], random: SeededRandom, choice: FeatureChoice): Feature[] {
   const named = (name: string): Feature => {
     const feature = all.find((each) => each.name === name)
@@ -35,7 +39,8 @@ export function drawFeatures(all: readonly Feature[], random: SeededRandom, choi
     chosen.push(...withRequired(feature))
   }
   if (choice.only !== true) {
-    // Each feature has its own generator, so a new feature leaves the other draws alone. The lower draw wins a conflict.
+    // Each feature has its own RNG, so adding a feature does not change the draws of the others. If two features
+    // conflict, the one with the lower draw wins.
     const draws = all.map((feature) => ({
       feature,
       draw: randomFraction(random.fork(feature.name)) / feature.probability,

@@ -7,7 +7,7 @@ import type { FeatureContext } from './feature.ts'
 
 type Machine = StoreMachine | PdMachine
 
-/** The store that leads some of the workloads' keys, as far as PD knows. */
+/** Picks the store that, according to PD, leads the region of a random workload key. Falls back to a random store. */
 export function leadingStore({ cluster, random, splitKeys }: FeatureContext): StoreMachine {
   const leader = cluster.pd.regions.byKey(pick(random, splitKeys()))?.leader
   return cluster.machineOf(leader?.storeId ?? 0) ?? pick(random, cluster.machines)
@@ -22,13 +22,15 @@ export function isolate(context: FeatureContext, side: readonly Host[]): void {
   context.cluster.network.partition(side, hostsExcept(context, side))
 }
 
-/** Some clients reach only this machine, so they see whatever stale state it serves. */
+/** Isolates the machine together with a random subset of the clients, which then see any stale state that it serves. */
 export function isolateWithClients(context: FeatureContext, { host }: Machine): void {
   const clients = context.cluster.clients.filter(() => randomBelow(context.random, 2) === 0)
   isolate(context, [host, ...clients.map((client) => client.host)])
 }
 
-/** The machine resumes with an expired lease, after the others have elected another leader. */
+/**
+ * Isolates and pauses the machine, so that it resumes with an expired lease after the others have elected a new leader.
+ */
 export async function pauseIsolated(context: FeatureContext, machine: Machine, minPausedMs: number): Promise<void> {
   const { cluster, random } = context
   isolateWithClients(context, machine)
@@ -44,7 +46,10 @@ export function cutPower({ cluster, random }: FeatureContext, machine: Machine):
   cluster.clock.after(10 + randomBelow(random, 3000), () => void machine.start())
 }
 
-/** Scales with the cluster's clock error, which a feature lowers when it shortens a wait that has to cover that error. */
+/**
+ * Steps the machine's wall clock by a random amount proportional to `maxWallOffsetMs`. A feature that shortens a wait
+ * which must cover the clock skew also lowers `maxWallOffsetMs`.
+ */
 export function jumpWallClock({ cluster, random }: FeatureContext, machine: Machine): void {
   const maxMs = 2 * cluster.maxWallOffsetMs
   machine.clock.stepWall(randomBelow(random, 2 * maxMs) - maxMs)

@@ -13,15 +13,18 @@ export interface Fault {
 export interface FeatureContext {
   readonly cluster: SimulatedCluster
   readonly random: SeededRandom
-  /** Region boundaries among the keys of this seed's workloads. */
+  /** Candidate split keys within the key ranges of this seed's workloads. */
   readonly splitKeys: () => Uint8Array[]
-  /** Ends all faults, for a procedure that needs a healthy cluster to begin with. */
+  /** Heals all faults, for a scenario that must start from a healthy cluster. */
   readonly heal: () => void
-  /** Counts an event for the report, such as a requested split. Faults are counted without this. */
+  /** Counts an event for the report, such as a requested split. Faults are counted automatically. */
   readonly count: (event: string) => void
 }
 
-/** What a feature adds to one seed. Hooks that return a promise drive the cluster's clock themselves. */
+/**
+ * The options, workloads and hooks that a feature contributes to one seed. Async hooks must advance the cluster's clock
+ * themselves.
+ */
 export interface FeatureParts {
   /** Overrides the defaults. `config`, `limits` and `placement` are merged key by key. */
   readonly cluster?: Partial<SimulatedClusterOptions>
@@ -29,11 +32,11 @@ export interface FeatureParts {
   readonly splitKeys?: { readonly raw?: readonly string[]; readonly txn?: readonly string[] }
   /** Runs once when the cluster is up, before the workloads start. */
   prepare?(context: FeatureContext): void | Promise<void>
-  /** The faults that are possible now. Each round injects one fault of one feature. */
+  /** Returns the faults that can currently be injected. Each round injects one fault of one feature. */
   faults?(context: FeatureContext): readonly Fault[]
   /** Runs a few times a second, with or without a fault. */
   tick?(context: FeatureContext): void
-  /** Runs after the last round, when all faults are healed and the workloads still run. */
+  /** Runs after the last round, when all faults are healed and the workloads are still running. */
   finish?(context: FeatureContext): void | Promise<void>
   /** Runs last, on a healthy and idle cluster. Returns violations. */
   check?(context: FeatureContext): Promise<readonly string[]>
@@ -44,11 +47,11 @@ export interface Feature {
   readonly name: string
   /** Each seed has at least one workload and one family of faults. */
   readonly kind: 'workload' | 'faults' | 'setup'
-  /** Probability of being drawn, from 0 to 1. */
+  /** Probability of being selected for a seed, from 0 to 1. */
   readonly probability: number
-  /** Features that this one enables. */
+  /** Features that are always enabled together with this feature. */
   readonly requires?: readonly string[]
-  /** Features that never run with this one. It is enough that one of the two names the other. */
+  /** Features that are mutually exclusive with this feature. Only one of the two has to list the other. */
   readonly excludes?: readonly string[]
   /** @param enabled the names of all features of this seed */
   create(random: SeededRandom, enabled: ReadonlySet<string>): FeatureParts

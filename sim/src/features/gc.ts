@@ -8,7 +8,10 @@ import type { Feature, FeatureContext } from './feature.ts'
 
 const keys = [...'aeimr'].map((letter) => `t/gc/${letter}`)
 
-/** Repeats earlier reads while their versions are overwritten and collected. Each must return what it did, or fail. */
+/**
+ * Repeats earlier reads while their versions are overwritten and garbage-collected. Each read must return its original
+ * result or fail.
+ */
 class OldReadsWorkload implements Workload {
   readonly name = 'gc'
   readonly clientCount = 2
@@ -18,7 +21,10 @@ class OldReadsWorkload implements Workload {
   #reader!: TikvClient
   #count!: FeatureContext['count']
 
-  /** The reader never learns the safe point, like client-rust, so only the stores can protect it. */
+  /**
+   * Like client-rust, the reader never learns the safe point, so only the stores can reject its reads below the safe
+   * point.
+   */
   connect({ cluster, count }: FeatureContext): void {
     const { deps } = cluster.addClient()
     deps.placementDriver.gcSafePoint = async () => 0n
@@ -62,12 +68,15 @@ class OldReadsWorkload implements Workload {
   }
 }
 
-/** Built-in GC with a life time of seconds. At the end an application takes the safe point over, which must stop it. */
+/**
+ * Runs built-in GC with a `gc.life-time` of one second. At the end, an application takes over the safe point, after
+ * which built-in GC must not advance it.
+ */
 export const gcFeature: Feature = {
   name: 'gc',
   kind: 'workload',
   probability: 0.12,
-  // Their checks read the whole history.
+  // The checks of these workloads read the full MVCC history.
   excludes: ['changes', 'raw-changes', 'abandoned-transactions'],
   create() {
     const workload = new OldReadsWorkload()
@@ -75,7 +84,8 @@ export const gcFeature: Feature = {
     return {
       cluster: {
         config: { 'gc.enable': true, 'gc.life-time': 1000, 'gc.run-interval': 1000 },
-        // A store without PD relies on a clock error below the two waits together: 110 s in production, 3.5 s here.
+        // A store that cannot reach PD assumes that the clock skew is less than `clientCacheMs` + `maxSafePointAgeMs`:
+        // 110 s in production, 3.5 s here.
         maxWallOffsetMs: 100,
         limits: {
           'server/src/gc/gc-coordinator.ts#clientCacheMs': 2000,

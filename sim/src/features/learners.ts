@@ -2,7 +2,7 @@ import { emptyBytes } from '@stratakv/core'
 import { pick } from '../pick.ts'
 import type { Feature } from './feature.ts'
 
-/** A placement rule gives each region a permanent learner, beside one to three voters. */
+/** Adds a placement rule that gives each region a permanent learner in addition to one to three voters. */
 export const learnersFeature: Feature = {
   name: 'learners',
   kind: 'setup',
@@ -23,7 +23,7 @@ export const learnersFeature: Feature = {
             .scan(emptyBytes, emptyBytes, 0)
             .every(({ region }) => region.peers.some(({ role }) => role === 'learner'))
         for (let waitedMs = 0; !isPlaced(); waitedMs += 100) {
-          if (waitedMs > 60_000) throw new Error('PD does not add the learners that a placement rule requires')
+          if (waitedMs > 60_000) throw new Error('PD did not add the learners that a placement rule requires')
           await clock.advance(100)
         }
       },

@@ -22,7 +22,7 @@ export const pdFaultFeatures: readonly Feature[] = [
   },
 ]
 
-/** PD stops at a random step of the startup, for longer than the retry budget of a call. */
+/** Pauses PD at a random step of a store's startup, for longer than the retry budget of a PD call. */
 async function pauseDuringStartup({ cluster, random }: FeatureContext): Promise<void> {
   const store = pick(random, cluster.machines)
   store.crash()
@@ -41,7 +41,8 @@ function memberFaults(context: FeatureContext): Fault[] {
     fault('PD member isolated', () => isolate(context, [victim.host])),
     fault('PD member isolated with clients', () => isolateWithClients(context, victim)),
     fault('PD member cannot send', () => cluster.network.cut([victim.host], hostsExcept(context, [victim.host]))),
-    // Shorter than a window of timestamps: past its end a member cannot allocate any, whatever it believes.
+    // The pause is shorter than the TSO window: beyond the end of the window a member cannot allocate timestamps, even
+    // if it still considers itself the leader.
     fault('PD member paused and isolated with clients', () => pauseIsolated(context, victim, 1200)),
     fault('PD member power cut', () => cutPower(context, victim)),
     fault('PD member slow disk', () => {

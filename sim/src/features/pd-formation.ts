@@ -3,7 +3,10 @@ import { JoinListError } from '@stratakv/pd-scheduler'
 import { pick } from '../pick.ts'
 import type { Feature, FeatureContext } from './feature.ts'
 
-/** Three more PD nodes, some with standalone data, start with one join list under partitions and power cuts. */
+/**
+ * Starts three additional PD nodes with the same join list, under partitions and power failures. Some of them have data
+ * from a standalone run.
+ */
 export const pdFormationFeature: Feature = {
   name: 'pd-formation',
   kind: 'setup',
@@ -30,7 +33,9 @@ async function formCluster({ cluster, random, count }: FeatureContext): Promise<
     await clock.advance(ms)
     for (const { current, host, failures } of machines) {
       if (current !== undefined && standalone.some((id) => id !== current.id)) {
-        throw new Error(`${host} serves cluster ${current.id}, but its join list has data of ${standalone.join(', ')}`)
+        throw new Error(
+          `${host} serves cluster ${current.id}, but nodes in its join list have data of cluster ${standalone.join(', ')}`,
+        )
       }
       const failure = failures.find((error) => standalone.length < 2 || !(error instanceof JoinListError))
       if (failure !== undefined) throw failure
@@ -48,7 +53,7 @@ async function formCluster({ cluster, random, count }: FeatureContext): Promise<
     return machines.every(({ member }) => member?.members.length === 3 && member.clusterId === id)
   }
   for (let waitedMs = 0; standalone.length < 2 && !isFormed(); waitedMs += 200) {
-    if (waitedMs > 30_000) throw new Error('three PD nodes with one join list do not form one cluster')
+    if (waitedMs > 30_000) throw new Error('three PD nodes with the same join list did not form a single cluster')
     await run(200)
   }
   for (const machine of machines) machine.retire()

@@ -5,7 +5,10 @@ import type { ClientProcess } from '../world/simulated-cluster.ts'
 import { cutPower } from './fault-actions.ts'
 import { type Feature, type FeatureContext, fault } from './feature.ts'
 
-/** Operators replace PD members and make mistakes. Each procedure starts from three healthy voters, so a majority always keeps its data. */
+/**
+ * Simulates administrators who replace PD members and make mistakes. Each scenario starts from three healthy voters, so
+ * a majority always keeps its data.
+ */
 export const pdMembershipFeature: Feature = {
   name: 'pd-membership',
   kind: 'faults',
@@ -43,7 +46,7 @@ async function sendMalformedRequest(context: FeatureContext): Promise<void> {
   await cluster.clock.settle(send(), 30_000).catch(ignoreRejection)
 }
 
-/** The empty member catches up during the faults that follow. */
+/** Wipes one member's data and restarts it. The member catches up during the following faults. */
 async function wipeMember(context: FeatureContext): Promise<void> {
   const { cluster, random } = context
   const leader = await healthyLeader(context)
@@ -66,13 +69,13 @@ async function startForeignPd(context: FeatureContext): Promise<void> {
   await cluster.clock.settle(foreign.start(), 10_000)
   for (const machine of [pick(random, cluster.pdMachines), pick(random, cluster.machines)]) cutPower(context, machine)
   await expectService(context, connected)
-  await until(context, 'two of three PD members elect no leader', () => cluster.leadingPd !== undefined)
+  await until(context, 'the remaining two PD members did not elect a leader', () => cluster.leadingPd !== undefined)
   await expectService(context, cluster.addClient())
   foreign.retire()
   cluster.replacePdMachine(victim, victim.host)
 }
 
-/** The leader goes last, so no failed request makes a client refresh the member list before then. */
+/** Replaces the leader last, so that no failed request makes a client refresh the member list before then. */
 async function replaceAllMembers(context: FeatureContext): Promise<void> {
   const { cluster } = context
   const leader = await healthyLeader(context)
@@ -83,7 +86,7 @@ async function replaceAllMembers(context: FeatureContext): Promise<void> {
     if (old === leader) await cluster.clock.advance(7000)
     const { id } = old.member!.self
     cluster.replacePdMachine(old, `${old.host}n`)
-    await until(context, `${old.host} cannot be removed`, () => {
+    await until(context, `${old.host} could not be removed`, () => {
       const member = cluster.leadingPd?.member
       member?.removeMember(id).catch(ignoreRejection)
       return member?.members.every((each) => each.id !== id) === true
@@ -101,10 +104,10 @@ async function expectService({ cluster }: FeatureContext, { deps, host }: Client
   if (id !== cluster.pd.id) throw new Error(`${host} uses the foreign cluster ${id}`)
 }
 
-/** Heals all faults and waits until every PD machine knows that exactly these machines vote. */
+/** Heals all faults and waits until every PD member reports exactly `cluster.pdMachines` as the voters. */
 async function healthyLeader(context: FeatureContext): Promise<PdMachine> {
   const { cluster } = context
-  await until(context, 'the PD membership does not converge', () => {
+  await until(context, 'the PD membership did not converge', () => {
     context.heal()
     const expected = cluster.pdMachines
       .map(({ member }) => member?.self.id)

@@ -3,7 +3,7 @@ import type { EmbeddedPlacementDriver } from '@stratakv/pd-scheduler'
 import { pick } from '../pick.ts'
 import type { Feature, FeatureContext } from './feature.ts'
 
-/** A feature that requests operators from PD, as an administrator does. PD rejects the impossible ones. */
+/** Creates a feature that adds PD operators at random, as an administrator would. PD rejects invalid operators. */
 function scheduling(
   name: string,
   probability: number,
@@ -50,8 +50,8 @@ export const schedulingFeatures: readonly Feature[] = [
     }),
   },
   {
-    // Many regions merge concurrently, and split again at other keys before all stores have applied the merge. An idle
-    // period follows.
+    // Merges many regions concurrently, then splits them at other keys before all stores have applied the merges. An
+    // idle period follows.
     name: 'region-churn',
     kind: 'setup',
     probability: 0.1,

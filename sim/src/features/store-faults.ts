@@ -98,7 +98,7 @@ export const storeFaultFeatures: readonly Feature[] = [
       victim.disk.behavior.errorRate = 0.03
     }),
     fault('sync fails after writing', () => {
-      // Slow too, so that more than one write is in flight when a sync fails.
+      // Syncs are also slow, so that more than one write is in flight when a sync fails.
       Object.assign(leadingStore(context).disk.behavior, { lateSyncErrorRate: 0.05, syncMs: 20 })
     }),
   ]),
@@ -108,7 +108,7 @@ export const storeFaultFeatures: readonly Feature[] = [
     const closeIsolated = async (machine: StoreMachine) => {
       await cluster.clock.advance(randomBelow(random, 500))
       restart(context, machine)
-      // Longer than closing may take, so that healing cannot help it.
+      // Wait longer than the shutdown deadline, so that the shutdown has to finish before the partition heals.
       await cluster.clock.advance(4000)
     }
     return [
@@ -140,14 +140,14 @@ function isolateFromStores({ cluster }: FeatureContext, victim: StoreMachine): v
   )
 }
 
-/** Adds milliseconds between a command's reads and its writes. */
+/** Adds disk read latency, which widens the window between a command's reads and its writes. */
 function slowReads({ cluster, random }: FeatureContext): void {
   for (const { disk } of cluster.machines) disk.behavior.readMs = 1 + randomBelow(random, 100)
 }
 
 /**
- * Repeatedly transfers leadership to another store and immediately back. A command that reads meanwhile is on the
- * leader again when it writes, although others have written in between.
+ * Repeatedly transfers the leader to another store and immediately back. A command that is reading during the transfers
+ * finds its store leading again when it writes, although other writes were committed in between.
  */
 async function awayAndBack(context: FeatureContext): Promise<void> {
   const { cluster, random } = context
@@ -168,7 +168,7 @@ async function awayAndBack(context: FeatureContext): Promise<void> {
   }
 }
 
-/** A graceful shutdown and a start, as for an upgrade. */
+/** Shuts the store down gracefully and starts it again, as in a rolling upgrade. */
 function restart({ cluster, random }: FeatureContext, machine: StoreMachine): void {
   void machine.close().then(() => cluster.clock.after(10 + randomBelow(random, 2000), () => machine.start()))
 }

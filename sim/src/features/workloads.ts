@@ -53,7 +53,7 @@ export const workloadFeatures: readonly Feature[] = [
     }),
     requires: ['api-v2'],
   },
-  // Not of the kind `workload`, because it writes nothing.
+  // Has kind `setup` rather than `workload`, because it writes nothing.
   { ...workload('timestamps', 0.05, () => new TimestampWorkload()), kind: 'setup' },
   {
     name: 'held-locks',

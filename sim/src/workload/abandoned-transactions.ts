@@ -16,7 +16,7 @@ import { feedLetters, feedPrefix } from './change-stream.ts'
 import { isOutcomeUnknown } from './failure.ts'
 import type { Workload, WorkloadClient } from './workload.ts'
 
-/** Short, so that a pause outlasts it. */
+/** Lock TTL in milliseconds. It is short, so that locks expire while a transaction stalls. */
 const lockTtl = 100
 
 interface Attempt {
@@ -27,14 +27,17 @@ interface Attempt {
   outcome: 'uncommitted' | 'unknown' | 'committed'
 }
 
-/** Sends one request. False: it failed or its outcome is unknown, and the transaction is abandoned. */
+/**
+ * Sends one request. Resolves to false if the request failed or its outcome is unknown; the transaction is then
+ * abandoned.
+ */
 type Step = () => Promise<boolean>
 
 /**
- * Runs the commit protocol request by request, as an unreliable client does: it stalls until its locks have expired,
- * repeats earlier requests, changes its primary, and stops halfway. Real clients run into the locks and resolve them.
- * Each transaction must end up committed on all its keys at one timestamp, or on none. The keys are in the range of the
- * change feed.
+ * Drives the commit protocol request by request, like an unreliable client: it stalls until its locks expire, resends
+ * earlier requests, changes its primary, and stops halfway. Regular clients encounter the locks and resolve them. Each
+ * transaction must end up either committed on all of its keys at one timestamp, or not committed on any. The keys are
+ * in the range that the change stream workload watches.
  */
 export class AbandonedTransactionsWorkload implements Workload {
   readonly name = 'abandoned transactions'
@@ -87,7 +90,10 @@ export class AbandonedTransactionsWorkload implements Workload {
     return attempt
   }
 
-  /** A calculated commit timestamp can equal the start of another transaction, whose rollback record then has the same key. */
+  /**
+   * Commits `key` with 1PC and the given `minCommitTs`. A calculated commit timestamp can equal the start timestamp of
+   * another transaction, whose rollback record then collides with the commit record.
+   */
   async #commitAt(key: string, startVersion: Timestamp, minCommitTs: Timestamp): Promise<void> {
     const primaryLock = this.#requests.keyOf(key)
     const mutations = [Mutation.create({ op: Op.Put, key: primaryLock, value: new TextEncoder().encode('earlier') })]
@@ -143,7 +149,8 @@ export class AbandonedTransactionsWorkload implements Workload {
       if (response?.errors.length !== 0) return false
       if (!minCommitTs.has(key)) minCommitTs.set(key, response.minCommitTs)
       const [first, second] = minCommitTs.values()
-      // With async commit, the last prewrite commits. A store declines it with the timestamp 0.
+      // With async commit, the transaction is committed once the last prewrite succeeds. A `minCommitTs` of 0 means
+      // that the store fell back to 2PC.
       if (first && second) {
         commitVersion = first
         if (second > first) commitVersion = second
@@ -160,7 +167,8 @@ export class AbandonedTransactionsWorkload implements Workload {
       attempt.outcome = 'committed'
       return true
     }
-    // The stray lock is what a failed statement leaves behind. It names a primary that the transaction has abandoned.
+    // The orphan lock simulates a lock left by a failed statement: it points to a key that is no longer the
+    // transaction's primary.
     const locks = mode === 'pessimistic' ? [lock(stray, secondary), ...keys.map((key) => lock(key, primary))] : []
     return [...locks, ...keys.map(prewrite), ...keys.map(commit)]
   }
@@ -169,7 +177,7 @@ export class AbandonedTransactionsWorkload implements Workload {
     const allKeys = [...new Set(this.#attempts.flatMap(({ keys }) => keys))]
     const commits = new Map<string, Timestamp[]>()
     for (const key of allKeys) {
-      // Unlike a read, a write cannot pass a lock without resolving it.
+      // Resolve any remaining lock with a write, because a read may bypass the lock without resolving it.
       if ((await client.versions(key)).lock !== undefined) await client.txn((txn) => txn.put(key, 'last'))
       for (const { kind, startTs, commitTs } of (await client.versions(key)).versions) {
         const id = `${key} ${startTs}`

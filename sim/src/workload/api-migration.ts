@@ -13,7 +13,10 @@ const deleted = Number.POSITIVE_INFINITY
 const tidbRowPrefix = fromHex('7480000000000000055F72')
 const longValue = 'v'.repeat(300)
 
-/** A raw key that only counts up, and ends as `deleted`. So a late or duplicated request cannot revert it. */
+/**
+ * A raw key whose value only increases, and finally becomes `deleted`, so a delayed or duplicated request cannot revert
+ * it.
+ */
 interface Counter {
   readonly key: Uint8Array
   acknowledged: number
@@ -21,25 +24,29 @@ interface Counter {
 }
 
 /**
- * Client 1 is the operator, who begins, rolls back and commits the migration to API V2. Client 2 runs transactions of API V1, and the others
- * write raw keys through both API versions. Everything that was acknowledged must stay readable.
+ * Client 1 is the administrator, who begins, rolls back and commits the API V2 migration. Client 2 runs API V1
+ * transactions, and the other clients write raw keys through both API versions. Every acknowledged write must remain
+ * readable.
  */
 export class ApiMigrationWorkload implements Workload {
   readonly name = 'api-migration'
   readonly clientCount = 5
   readonly counts = { done: 0, failed: 0, unknown: 0 }
-  /** What the operator does next, or how the migration has ended. */
+  /** The administrator's next action, or the final outcome of the migration. */
   stage: 'begin' | 'roll back' | 'copy' | 'commit' | 'finished' | 'rejected' = 'begin'
   readonly #counters: Counter[] = [...'acgmptz']
     .flatMap((letter) => [
       ...[1, 2, 3].map((index) => bytes(`${letter}/${index}`)),
-      // This one has the form of a version of a transactional key.
+      // A raw key that looks like an encoded MVCC key with a timestamp suffix.
       concatBytes(encodeBytes(bytes(letter)), bytes('12345678')),
     ])
     .map((key) => ({ key, acknowledged: 0, attempted: 0 }))
   readonly #committedKeys: Uint8Array[] = []
   readonly #violations: string[] = []
-  /** True: transactions that cannot be migrated race with the start. Otherwise they come later, and the migration must succeed. */
+  /**
+   * If true, transactions on keys that cannot be migrated race with the start of the migration. Otherwise they run only
+   * after it has started, and the migration must succeed.
+   */
   readonly #races: boolean
   #rollbacksLeft: number
   #txnCount = 0
@@ -83,7 +90,7 @@ export class ApiMigrationWorkload implements Workload {
     const snapshot = await v1.snapshot()
     for (const key of this.#committedKeys) {
       const value = await snapshot.get(key).then((found) => found && textOf(found), String)
-      if (value !== longValue) this.#violations.push(`committed key ${toHex(key)} is stranded: ${value}`)
+      if (value !== longValue) this.#violations.push(`committed key ${toHex(key)} is unreadable: ${value}`)
     }
     return this.#violations
   }
@@ -130,7 +137,7 @@ export class ApiMigrationWorkload implements Workload {
     const next = randomBelow(random, 40) === 0 ? deleted : seen + 1
     counter.attempted = Math.max(counter.attempted, next)
     if (next === deleted) await client.raw.delete(counter.key, { atomic: true })
-    // A failed swap has found a greater value.
+    // If the CAS fails, the stored value is already at least `next`.
     else await client.raw.compareAndSwap(counter.key, { previous: String(seen), value: String(next) })
     counter.acknowledged = Math.max(counter.acknowledged, next)
   }

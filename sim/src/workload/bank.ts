@@ -8,8 +8,8 @@ const startBalance = 100
 const total = accountCount * startBalance
 
 /**
- * Transactions that transfer money: every snapshot of all accounts must have the same sum. Pessimistic ones lock both
- * accounts first. Each mode has its own accounts.
+ * Transfers money between accounts; every snapshot of all accounts must have the same total. Pessimistic transactions
+ * lock both accounts first. Each transaction mode has its own accounts.
  */
 export class BankWorkload implements Workload {
   readonly name: string
@@ -58,8 +58,8 @@ export class BankWorkload implements Workload {
   }
 
   /**
-   * Every second check scans from the first key, so it crosses regions that have raw keys as boundaries. Every third
-   * check reads from followers.
+   * Every second check scans from the start of the key space, so it crosses region boundaries that are raw keys. Every
+   * third check uses follower reads.
    */
   async #checkSnapshot(client: TikvClient): Promise<void> {
     const readFrom = ++this.#checkCount % 3 === 0 ? 'follower' : 'leader'
@@ -72,7 +72,9 @@ export class BankWorkload implements Workload {
     } else balances.push(...(await snapshot.batchGet(Array.from({ length: accountCount }, (_, at) => this.#keyOf(at)))))
     const sum = balances.reduce((all, balance) => all + balanceOf(balance), 0)
     if (sum !== total)
-      this.#violations.push(`at ${snapshot.timestamp} the accounts of the ${this.name} held ${sum} of ${total}`)
+      this.#violations.push(
+        `at ${snapshot.timestamp} the accounts of the ${this.name} sum to ${sum}, expected ${total}`,
+      )
   }
 
   async check(client: TikvClient): Promise<string[]> {

@@ -6,17 +6,20 @@ import { isOutcomeUnknown } from './failure.ts'
 import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 export const feedPrefix = 't/feed/'
-/** Keys begin with one of these, so that regions divide them. */
+/** The first character of each key after the prefix. It spreads the keys over several regions. */
 export const feedLetters = [...'abcdefghijklmnop']
 const consumerCount = 3
-/** After one batch in this many, a consumer restarts from its checkpoint. */
+/** Average number of batches after which a consumer restarts from its checkpoint. */
 const batchesPerRestart = 60
-/** Rare, because a read resolves the locks that the feed should have to wait for. */
+/**
+ * Average number of batches between snapshot comparisons. They are rare, because a snapshot read resolves locks that
+ * the change feed would otherwise have to wait for.
+ */
 const batchesPerSnapshot = 40
 
 /**
- * Transactions write, and consumers with buffers of different sizes follow `changes()`. Each consumer must get exactly the committed
- * versions, in order, and its replay must equal a snapshot at its checkpoint.
+ * Writers run transactions while consumers with different buffer sizes subscribe to `changes()`. Each consumer must
+ * receive exactly the committed versions, in order, and replaying them must match a snapshot at its checkpoint.
  */
 export class ChangeStreamWorkload implements Workload {
   readonly name = 'change stream'
@@ -26,7 +29,9 @@ export class ChangeStreamWorkload implements Workload {
   readonly #violations: string[] = []
   readonly #written = new Set<string>()
   readonly #bufferSizes: readonly (number | undefined)[]
-  /** With sparse writes some regions stay idle, so that no later change makes up for a mistake. */
+  /**
+   * Maximum pause between writes. Long pauses leave some regions idle, so that a later change cannot mask a lost one.
+   */
   readonly #maxPauseMs: number
   #replays: ChangeReplay[] = []
   #valueCount = 0
@@ -50,7 +55,7 @@ export class ChangeStreamWorkload implements Workload {
 
   async step({ id, client, clock, random }: WorkloadClient): Promise<void> {
     const replay = this.#replays[id - 1]
-    // Outside the `try`: a feed has to survive every fault.
+    // Outside the `try`, because the change feed must not fail under any fault.
     await replay?.next(client)
     try {
       if (replay === undefined) await this.#write(client, random)
@@ -81,7 +86,10 @@ export class ChangeStreamWorkload implements Workload {
     )
   }
 
-  /** Long values are stored separately from the records that commit them. */
+  /**
+   * Returns a unique value. Some values are long, so that they are stored in the default CF instead of the write
+   * record.
+   */
   #newValue(random: SeededRandom): string {
     return `v${++this.#valueCount}${randomBelow(random, 4) === 0 ? '.'.repeat(300) : ''}`
   }
@@ -107,7 +115,7 @@ export class ChangeStreamWorkload implements Workload {
       await replay.disconnect()
       await this.#compareSnapshot(client, replay)
     }
-    // Other workloads may write below the prefix too.
+    // Other workloads may also write keys with this prefix.
     for (const key of new Set([...this.#written, ...this.#replays.flatMap(({ history }) => [...history.keys()])])) {
       const { versions } = await client.versions(key)
       for (const replay of this.#replays) replay.checkHistory(key, versions)

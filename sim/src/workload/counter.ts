@@ -6,8 +6,8 @@ import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 const keyCount = 3
 
 /**
- * Transactions that increment counters. A final value must be at least the number of acknowledged increments, and
- * exceed it by at most those with an unknown outcome. A counter never decreases.
+ * Increments counters in transactions. Each final value must be at least the number of acknowledged increments, and at
+ * most that plus the number of increments with an unknown outcome. A counter must never decrease.
  */
 export class CounterWorkload implements Workload {
   readonly name = 'counter'

@@ -3,7 +3,10 @@ import { pick } from '../pick.ts'
 import { isOutcomeUnknown } from './failure.ts'
 import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 
-/** Client 1 reads at timestamps that PD has not issued yet. The others commit, and must see their commit in the next snapshot. */
+/**
+ * Client 1 reads at timestamps that PD has not allocated yet. The other clients commit transactions, and must see each
+ * commit in their next snapshot.
+ */
 export class FutureReadsWorkload implements Workload {
   readonly name = 'future-reads'
   readonly clientCount = 3

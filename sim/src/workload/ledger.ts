@@ -3,9 +3,9 @@ import { isOutcomeUnknown } from './failure.ts'
 import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 /**
- * Raw puts of keys that are written once. In the end every acknowledged key must exist with its value, and no other key
- * unless its write had an unknown outcome. The keys are interleaved with transactional ones, so that regions hold both
- * kinds and split at either.
+ * Writes each key once with a raw put. At the end, every acknowledged key must exist with its value, and no other key
+ * may exist unless its write had an unknown outcome. The keys are interleaved with transactional keys, so that regions
+ * hold both kinds and are split at both kinds.
  */
 export class LedgerWorkload implements Workload {
   readonly name = 'ledger'

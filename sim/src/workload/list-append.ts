@@ -9,7 +9,7 @@ const keyCount = 10
 const maxListLength = 400
 
 /**
- * Transactions that read lists and append their own id to some. The lists reveal the order of the transactions
+ * Transactions that read lists and append their own ID to some of them. The lists reveal the order of the transactions
  * (Kingsbury and Alvaro, "Elle").
  */
 export class ListAppendWorkload implements Workload {

@@ -7,41 +7,41 @@ import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 const prefix = 'r/feed/'
 const keysPerWriter = 8
 /**
- * Stores prefetch the timestamps of raw writes. A write can therefore have a lower timestamp than one that a client
- * obtained earlier, but by no more than this.
+ * Upper bound on how far the timestamp of a raw write can lag behind a timestamp that a client obtained earlier. The
+ * lag arises because stores prefetch timestamps for raw writes.
  */
 const maxPrefetchLagMs = 60_000
-/** After one batch in this many, the reader restarts from its checkpoint. */
+/** Average number of batches after which the consumer restarts from its checkpoint. */
 const batchesPerReader = 40
 
 /** An acknowledged write. `timestamp` was allocated after the acknowledgement. */
 interface AcknowledgedWrite {
   readonly key: string
-  /** The writes of a key are numbered. Its deletion is the last one, with the number Infinity. */
+  /** Sequence number of the write. A deletion is always the key's last write, and has the number Infinity. */
   readonly number: number
   readonly timestamp: Timestamp
 }
 
 /**
- * Raw writes in API V2, and one client that follows their changes. Raw keys cannot be read at a past timestamp, so each
- * key has one writer that numbers its writes. At each checkpoint the stream must have reached every write acknowledged
- * before it, and the numbers must never decrease.
+ * Raw writes in API V2, and one client that consumes their change stream. Raw keys cannot be read at a past timestamp,
+ * so each key has a single writer that numbers its writes. At each checkpoint, the stream must have delivered every
+ * write acknowledged before the checkpoint, and the sequence numbers must never decrease.
  */
 export class RawChangeStreamWorkload implements Workload {
   readonly name = 'raw change stream'
-  /** The first one follows, the others write. */
+  /** Client 1 is the consumer; the others are writers. */
   readonly clientCount = 3
   readonly counts = { done: 0, failed: 0, unknown: 0 }
   readonly #violations: string[] = []
-  /** The last write of each key that was seen in the stream. */
+  /** The sequence number of the last write that the stream delivered for each key. */
   readonly #seen = new Map<string, number>()
   /** Writes that no checkpoint has reached yet, in timestamp order for each writer. */
   #acknowledged: AcknowledgedWrite[] = []
   #replay!: ChangeReplay
   #writeCount = 0
   /**
-   * A write whose outcome is unknown may still take effect later. Its key then gets no more writes, and this counter
-   * names a new key.
+   * Counter for generating new keys. A write with an unknown outcome may still take effect later, so its key is
+   * replaced by a new key.
    */
   #keyCount = 0
   readonly #keys = new Map<string, string>()

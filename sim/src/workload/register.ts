@@ -13,11 +13,11 @@ const keyCount = 6
  */
 export class RegisterWorkload implements Workload {
   readonly name = 'register'
-  /** Several clients must read what another writes for a stale read to show. */
+  /** A stale read is observable only if several clients read each other's writes. */
   readonly clientCount = 4
   /**
-   * One loop per key, so that a client partitioned together with one leader keeps reading from it instead of waiting
-   * for unreachable ones.
+   * One loop per key, so that a client that is isolated together with one leader keeps reading from that leader instead
+   * of blocking on unreachable leaders.
    */
   readonly concurrency = keyCount
   readonly counts = { done: 0, failed: 0, unknown: 0 }

@@ -12,9 +12,9 @@ interface Attempt {
 }
 
 /**
- * Pessimistic transactions that take the next number of a series: they lock the counter, increment it, and write their
- * start timestamp to the ticket with that number. In the end every ticket up to the counter must exist, no transaction
- * may have two, and no acknowledged ticket may be lost.
+ * Pessimistic transactions that allocate the next ticket number of a series: each locks the counter, increments it, and
+ * writes its start timestamp to the ticket with that number. At the end, every ticket up to the counter must exist, no
+ * transaction may own two tickets, and no acknowledged ticket may be lost.
  */
 export class TicketWorkload implements Workload {
   readonly name = 'ticket'

@@ -2,8 +2,8 @@ import type { TikvClient } from '@stratakv/client'
 import type { Workload, WorkloadClient } from './workload.ts'
 
 /**
- * Clients that only request timestamps, so they keep going when no store is reachable, against whichever PD member they
- * can reach.
+ * Clients that only request timestamps. They need no store, so they keep sending requests to any reachable PD member
+ * even when all stores are unreachable.
  */
 export class TimestampWorkload implements Workload {
   readonly name = 'timestamps'

@@ -9,7 +9,7 @@ export const maxLockWaitMs = 5000
 
 /** One client of a workload. */
 export interface WorkloadClient {
-  /** From 1. */
+  /** Client number within the workload, starting at 1. */
   readonly id: number
   /** Index of this loop among the client's concurrent loops, from 0. */
   readonly lane: number
@@ -33,15 +33,15 @@ export interface Workload {
   /** Runs one operation. Throws only on a violation. */
   step(actor: WorkloadClient): Promise<void>
   /**
-   * Consumes part of a finite backlog before `check`, and resolves to false once it is empty. Each call has a deadline
-   * of its own, so that a stall fails the seed and a long backlog does not.
+   * Consumes part of a finite backlog before `check`, and resolves to false once the backlog is empty. Each call has
+   * its own deadline, so a stall fails the seed but a long backlog does not.
    */
   catchUp?(client: TikvClient): Promise<boolean>
   /** Runs when the cluster is healed and idle. Returns descriptions of the violations. */
   check(client: TikvClient): Promise<string[]>
 }
 
-/** Runs operations sequentially until `isOver` returns true. */
+/** Runs operations sequentially until `shouldStop` returns true. */
 export async function runClient(workload: Workload, actor: WorkloadClient, isOver: () => boolean): Promise<void> {
   while (!isOver()) {
     await workload.step(actor)

@@ -7,7 +7,7 @@ import type { SimulatedCluster } from './simulated-cluster.ts'
 
 const timeoutMs = 2000
 
-/** Sends single transactional requests to region leaders, without the retries and the cleanup of a client. */
+/** Sends individual transactional requests to region leaders, without the client's retries and lock cleanup. */
 export class DirectRequests {
   readonly #cluster: SimulatedCluster
   readonly #rpc: Rpc
@@ -18,7 +18,7 @@ export class DirectRequests {
     this.#rpc = cluster.servers.from(host, clock)
   }
 
-  /** A key as it is on the wire. */
+  /** Encodes a key for a request, adding the keyspace prefix in API V2. */
   keyOf(text: string): Uint8Array {
     const key = new TextEncoder().encode(text)
     return this.#cluster.apiVersion === 'V2' ? keyspaceKey('txn', simulatedKeyspace.id, key) : key

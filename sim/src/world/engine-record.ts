@@ -1,11 +1,11 @@
 import { type Checksum, type ColumnFamily, columnFamilies, emptyBytes, type KeyChange } from '@stratakv/core'
 
-/** One entry of the log of a simulated engine. */
+/** A write-ahead log record of the simulated engine. */
 export type EngineRecord =
   | { readonly type: 'write'; readonly batch: readonly KeyChange[] }
   | { readonly type: 'delete-range'; readonly cf: ColumnFamily; readonly start: Uint8Array; readonly end: Uint8Array }
 
-/** Length and CRC32C of what follows, 4 bytes each. */
+/** Size of the record header: the payload length and the payload's CRC32C, 4 bytes each. */
 export const recordHeaderBytes = 8
 
 const kinds = { put: 1, delete: 2, range: 3 } as const
@@ -53,7 +53,8 @@ export function decodeRecord(
   const view = new DataView(bytes.buffer, bytes.byteOffset)
   const start = offset + recordHeaderBytes
   const end = start + view.getUint32(offset)
-  // A lost append followed by a surviving one leaves zeros, whose checksum is 0. No real record is empty.
+  // If an append is lost but a later append survives, the hole reads as zeros, which is an empty record with a valid
+  // checksum. Real records are never empty.
   if (end === start || end > bytes.length || checksum.crc32c(bytes.subarray(start, end)) !== view.getUint32(offset + 4))
     return undefined
   const batch: KeyChange[] = []

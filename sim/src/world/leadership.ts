@@ -2,9 +2,9 @@ import type { Peer, Region } from '@stratakv/core'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
 /**
- * Sends a transfer-leader step directly to a region's leader, bypassing the scheduler, which would not create a second
- * operator so soon. Waits until PD knows the new leader, or for `maxWaitMs`. Returns false if the step could not be
- * sent.
+ * Sends a transfer-leader step directly to a region's leader, bypassing the scheduler, which would not create operators
+ * in such quick succession. Waits up to `maxWaitMs` for PD to learn of the new leader. Returns false if the step could
+ * not be sent.
  */
 export async function transferLeadership(
   { pd, clock }: SimulatedCluster,

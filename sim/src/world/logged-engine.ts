@@ -30,9 +30,9 @@ export interface LoggedEngineDeps {
 }
 
 /**
- * The engine of a simulated store. It keeps all data in memory and every change in a write-ahead log, so that a power
- * cut loses what it would lose from LevelDB, which cannot run on a simulated disk. Opening it replays the log, drops a
- * torn tail, and rewrites the log.
+ * Opens the KV engine of a simulated store. LevelDB cannot run on a simulated disk, so this engine keeps all data in
+ * memory and appends every change to a write-ahead log; a power failure loses the same writes as it would with LevelDB.
+ * Opening replays the log, discards a torn tail, and rewrites the log.
  *
  * @throws EngineCorruptionError, and disk errors
  */
@@ -71,7 +71,7 @@ async function replay({ fileSystem, checksum }: LoggedEngineDeps, path: string, 
     throw new EngineCorruptionError(path, `${readBytes} of ${bytes.length} bytes could be read`)
   for (let at = 0; at + recordHeaderBytes <= bytes.length; ) {
     const decoded = decodeRecord(bytes, at, checksum)
-    // A tail torn by a power cut. It was never acknowledged as durable.
+    // The tail was torn by a power failure. It was never acknowledged as durable.
     if (decoded === undefined) return
     await apply(memory, decoded.record)
     at = decoded.end

@@ -21,8 +21,8 @@ export interface DiskBehavior {
   /** Probability that a write or sync fails with EIO or ENOSPC. */
   errorRate: number
   /**
-   * Probability that a sync fails with EIO although the bytes are durable: the process cannot distinguish this from a
-   * real failure.
+   * Probability that a sync reports EIO although the data is durable. The process cannot distinguish this from a real
+   * failure.
    */
   lateSyncErrorRate: number
   /** Mean latency of an engine read. */
@@ -53,7 +53,7 @@ const mutatingOperations: ReadonlySet<FileOperation> = new Set([
 ])
 const syncOperations: ReadonlySet<FileOperation> = new Set(['sync', 'syncDirectory'])
 
-/** The disk of one machine. It outlives the processes that use it, in the state in which a power cut leaves it. */
+/** The disk of one machine. Its contents survive process restarts, except for what a simulated power failure loses. */
 export class MachineDisk {
   readonly #worldClock: Clock
   readonly #random: SeededRandom
@@ -66,7 +66,10 @@ export class MachineDisk {
     this.#disk = createMemoryDisk({ random: random.fork('disk') })
   }
 
-  /** The file system of one process. The last calls of a killed process never return, but may have been executed. */
+  /**
+   * Returns the file system for the process that owns `clock`. Calls in flight when the process is killed never return,
+   * but may have been executed.
+   */
   openedBy(clock: ProcessClock): FileSystem {
     const disk = this.#disk
     return new InterceptedFileSystem(disk, async (call, run) => {
@@ -96,7 +99,9 @@ export class MachineDisk {
     return sleep(clock, this.behavior.readMs * 2 * randomFraction(this.#random))
   }
 
-  /** Simulates a power cut: unsynced data is kept, lost or torn. The process must have been killed. */
+  /**
+   * Simulates a power failure: each unsynced write is kept, lost or torn. The process must already have been killed.
+   */
   cutPower(): void {
     this.#disk = this.#disk.clonePowerCut(this.#random)
   }

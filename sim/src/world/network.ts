@@ -14,13 +14,16 @@ export interface NetworkBehavior {
   stragglerRate: number
 }
 
-/** Faults of single RPCs, by gRPC path. Healing leaves them in place. */
+/** Fault injection hooks for individual RPCs, called with the gRPC method path. `Network.heal` does not reset them. */
 export interface RpcFaults {
   /** Extra delay of a response on a stream. */
   streamDelayMs?: ((path: string, from: Host, to: Host) => number) | undefined
   /** Extra delay of a unary request, whose caller keeps waiting. */
   requestDelayMs?: ((path: string) => number) | undefined
-  /** With a result, the caller sees a broken connection, and the server still gets the request after each of these delays. */
+  /**
+   * If this returns delays, the caller sees a connection reset, but the server still receives a copy of the request
+   * after each delay.
+   */
   lateCopies?: ((path: string) => readonly number[] | undefined) | undefined
 }
 
@@ -58,7 +61,7 @@ export class Network {
     return this.#cut.size > 0 && this.#cut.has(`${from}>${to}`)
   }
 
-  /** The delays after which copies of a message arrive: none, one or two. */
+  /** Returns the delivery delays of one message: none if it is dropped, two if it is duplicated, otherwise one. */
   drawDelays(from: Host, to: Host): number[] {
     this.sentCount++
     if (this.isCut(from, to) || randomFraction(this.#random) < this.behavior.dropRate) return []
@@ -67,7 +70,7 @@ export class Network {
       : [this.delayMs()]
   }
 
-  /** Draws the latency of one message. */
+  /** Samples the latency of one message. */
   delayMs(): number {
     const factor = randomFraction(this.#random) < this.behavior.stragglerRate ? 100 : 1
     return this.behavior.latencyMs * factor * (0.2 + randomBelow(this.#random, 160) / 100)

@@ -45,7 +45,7 @@ export class PdMachine {
   #startCount = 0
   #wipeCount = 0
   #isRetired = false
-  /** The join list for the next start. `undefined`: standalone. */
+  /** The join list for the next start, or `undefined` to start standalone. */
   group: readonly Host[] | undefined
   /** The errors with which the process failed to start or stopped. */
   readonly failures: Error[] = []
@@ -73,7 +73,7 @@ export class PdMachine {
     return this.#running?.member
   }
 
-  /** Kills the process. The next one starts with an empty data directory. */
+  /** Kills the process and discards its data, so that it restarts with an empty data directory. */
   wipe(): void {
     this.crash()
     this.#wipeCount++
@@ -85,7 +85,10 @@ export class PdMachine {
     this.#isRetired = true
   }
 
-  /** Does nothing when the machine is up. Never rejects: see `failures`. */
+  /**
+   * Starts the process, unless it is already running or the machine is decommissioned. Never rejects; errors are
+   * recorded in `failures`.
+   */
   async start(): Promise<void> {
     if (!this.#clock.isKilled || this.#isRetired) return
     const clock = new ProcessClock(this.#deps.worldClock, this.#options.clock)
@@ -99,7 +102,7 @@ export class PdMachine {
     }
   }
 
-  /** Simulates a power cut on this machine. */
+  /** Simulates a power failure on this machine. */
   crash(): void {
     if (this.#clock.isKilled) return
     this.end()

@@ -3,14 +3,14 @@ import { type Clock, type Instant, sleep, type Timer } from '@stratakv/core'
 export interface ProcessClockOptions {
   /** Speed of this machine's monotonic clock: 1.01 runs one percent fast. */
   readonly rate: number
-  /** How far its wall clock is ahead; may be negative. */
+  /** Offset of this machine's wall clock from the simulation's wall clock. Positive means ahead. */
   readonly wallOffsetMs: number
 }
 
 /**
- * The clock of one process, derived from the simulation's global clock. Every event reaches a process through its
- * timers, including disk and network completions, so the clock controls the process: nothing runs while it is paused,
- * or ever again after `kill`.
+ * The clock of one process, derived from the simulation's global clock. All events, including disk and network
+ * completions, reach a process through its timers, so the clock controls the process: nothing runs while it is paused
+ * or after `kill`.
  */
 export class ProcessClock implements Clock {
   readonly #worldClock: Clock
@@ -88,7 +88,7 @@ export class ProcessClock implements Clock {
     this.#due = []
   }
 
-  /** Resolves when the process runs: immediately, later, or never. */
+  /** Resolves once the process is running. Never resolves if the process is killed. */
   async running(): Promise<void> {
     while (this.#state !== 'running') await sleep(this, 0)
   }

@@ -19,7 +19,7 @@ export class RaftMessageChecker {
   readonly #checksum: Checksum
   readonly #leaders = new Map<string, number>()
   readonly #entries = new Map<string, number>()
-  /** A digest of all messages in order. Two runs of one seed have the same. */
+  /** A digest of all messages, in order. Two runs of the same seed produce the same digest. */
   digest = 0
   readonly violations: string[] = []
 

@@ -3,15 +3,15 @@ import type { ClientKeyspace, ClientOptions } from '@stratakv/client'
 import type { ApiVersionName } from '@stratakv/core'
 import { encodeBytes } from '@stratakv/wasm'
 
-/** The keyspace of all clients where the cluster has API V2. */
+/** The keyspace that all clients use if the cluster runs API V2. */
 export const simulatedKeyspace: ClientKeyspace = { id: 0, name: 'DEFAULT' }
 
-/** How clients of an API version connect. */
+/** Returns the client options for an API version. */
 export function clientOptionsOf(apiVersion: ApiVersionName): ClientOptions {
   return apiVersion === 'V2' ? { keyspace: simulatedKeyspace } : {}
 }
 
-/** The form of a client's key by which its region is found. */
+/** Encodes a user key in the form used for region lookups. */
 export function regionKey(apiVersion: ApiVersionName, mode: KeyspaceMode, text: string): Uint8Array {
   const key = new TextEncoder().encode(text)
   if (apiVersion === 'V2') return encodeBytes(keyspaceKey(mode, simulatedKeyspace.id, key))
@@ -19,8 +19,8 @@ export function regionKey(apiVersion: ApiVersionName, mode: KeyspaceMode, text: 
 }
 
 /**
- * A split key. In API V1, raw and transactional keys share regions, so the boundary is always a raw key, which does not
- * decode as a transactional key.
+ * Encodes a user key as a split key. In API V1, raw and transactional keys share regions, so the split key is always a
+ * raw key, which is not a valid memcomparable encoding.
  */
 export function boundaryKey(apiVersion: ApiVersionName, mode: KeyspaceMode, text: string): Uint8Array {
   return regionKey(apiVersion, apiVersion === 'V2' ? mode : 'raw', text)

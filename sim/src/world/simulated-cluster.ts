@@ -33,19 +33,19 @@ export interface SimulatedClusterOptions extends StoreTuning {
   readonly placement: Partial<PlacementConfig>
   /** Maximum clock drift of a machine: 0.01 is one percent. */
   readonly maxDrift: number
-  /** Largest offset of a machine's wall clock. Default 5 s. */
+  /** Maximum offset of a machine's wall clock. Default: 5 s. */
   readonly maxWallOffsetMs?: number
   readonly logger: Logger
   /** Limits apply to the whole thread, so only one cluster may run at a time. */
   readonly limits: LimitValues
 }
 
-/** A client as a process of its own. */
+/** A client that runs in its own simulated process. */
 export interface ClientProcess {
   readonly host: Host
   readonly clock: ProcessClock
   readonly client: TikvClient
-  /** What `client` was created from, for further clients in the same process. */
+  /** The dependencies of `client`, for creating more clients in the same process. */
   readonly deps: ClientDeps & { readonly placementDriver: PdClient }
 }
 
@@ -69,7 +69,7 @@ export class SimulatedCluster {
   readonly apiVersion: ApiVersionName
   readonly #random: SeededRandom
   readonly #options: SimulatedClusterOptions
-  /** What stores and clients are configured with when they start. */
+  /** The PD endpoints that stores and clients are configured with at startup. */
   readonly #pdEndpoints: string[]
   #lastPd: EmbeddedPlacementDriver | undefined
 
@@ -101,14 +101,14 @@ export class SimulatedCluster {
     return group.map((host) => new PdMachine(deps, { host, group, clock: this.#clockOf(random.fork(`${host} clock`)) }))
   }
 
-  /** A PD machine on this network that is neither started nor part of the cluster. */
+  /** Creates a PD machine on this network, without starting it or adding it to the cluster. */
   newPdMachine(host: Host): PdMachine {
     const random = this.#random.fork(`${host} at ${this.clock.now()}`)
     const deps = { worldClock: this.clock, random, servers: this.servers, placement: this.#options.placement }
     return new PdMachine(deps, { host, clock: this.#clockOf(random.fork('clock')) })
   }
 
-  /** Retires a PD machine and starts an empty one in its place. Running processes keep their old configuration. */
+  /** Decommissions a PD machine and starts an empty replacement. Running processes keep their old PD endpoints. */
   replacePdMachine(old: PdMachine, host: Host): void {
     const at = this.pdMachines.indexOf(old)
     const machine = this.newPdMachine(host)
@@ -152,7 +152,7 @@ export class SimulatedCluster {
     }
   }
 
-  /** Cuts the power of all PD machines, and restarts them after `downMs`. Advances the clock. */
+  /** Crashes all PD machines, and restarts them after `downMs`. Advances the clock. */
   async restartPd(downMs = 0): Promise<void> {
     for (const machine of this.pdMachines) machine.crash()
     await this.clock.advance(downMs)
@@ -166,7 +166,7 @@ export class SimulatedCluster {
     const rpc = this.servers.from(host, clock)
     const deps = { rpc, clock, random, telemetry: noTelemetry() }
     const placementDriver = this.timestamps.client(deps, { endpoints: this.#pdEndpoints })
-    // As `connect` does. If PD is unavailable now, the first request retries.
+    // Fetch the cluster ID eagerly, as `connect` does. If PD is unavailable now, the first request retries.
     placementDriver.clusterId().catch(() => {})
     const process = {
       host,

@@ -3,7 +3,7 @@ import { CompactingTree } from '@stratakv/testkit'
 import type { MachineDisk } from './machine-disk.ts'
 import type { ProcessClock } from './process-clock.ts'
 
-/** Small, because clients of the simulator write little. */
+/** Memtable size. It is small because the simulator's clients write little data. */
 const memtableBytes = KiB(16)
 const waitMs = 5
 

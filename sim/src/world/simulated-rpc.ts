@@ -14,7 +14,7 @@ import {
 import type { Host, Network } from './network.ts'
 import type { ProcessClock } from './process-clock.ts'
 
-/** A caller treats a silent connection as broken after this time, unless its deadline is sooner. */
+/** Time after which a caller treats an unresponsive connection as broken, unless the call's deadline is earlier. */
 const silenceMs = 1000
 
 /** A process that serves calls. */
@@ -145,7 +145,7 @@ class SimulatedRpc implements Rpc {
     }
     const delayMs = network.rpcFaults.requestDelayMs?.(method.path) ?? 0
     if (delayMs > 0) await sleep(network.clock, delayMs)
-    // Both sides may have changed meanwhile.
+    // Either process may have been paused or killed in the meantime.
     const response = await Promise.resolve(inner.unary(address, method, request, options)).catch(
       async (error: unknown) => {
         await sleep(network.clock, network.delayMs())
@@ -192,10 +192,11 @@ class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
   readonly #path: string
   readonly #arrivals = { near: 0, far: 0 }
   /**
-   * A timer only signals that the next message is due, because rounding can swap two that are set for the same time.
+   * FIFO queues of messages in flight. A timer delivers the head of its queue rather than a specific message, because
+   * rounding can reorder timers that are set for the same time.
    */
   readonly #inFlight: Record<'near' | 'far', (() => void)[]> = { near: [], far: [] }
-  /** Nothing arrives after a lost message. */
+  /** Whether a message was lost in each direction. No later message is delivered in that direction. */
   readonly #hasLost = { near: false, far: false }
   #isOver = false
   #ended: ((error: RpcStatusError | undefined) => void) | undefined

@@ -34,13 +34,18 @@ const lingeringMs = [50, 3000]
 /** Delay between the exit and the restart by its supervisor. */
 const restartDelayMs = 3000
 
-/** Time that shutdown may take beyond `server.graceful-shutdown-timeout`: this, plus `closingSyncCount` disk syncs. */
+/**
+ * Shutdown may exceed `server.graceful-shutdown-timeout` by this much, plus the time of `shutdownSyncCount` disk syncs.
+ */
 const closingSpareMs = 1000
 const closingSyncCount = 20
 
 export interface StoreTuning {
   readonly logEngine?: Partial<RaftEngineOptions>
-  /** Raft's poll rounds run in a later task, after up to this delay. Default: in a microtask. */
+  /**
+   * If set, each Raft poll round is deferred by a random delay of up to this many milliseconds. Default: poll rounds
+   * run in a microtask.
+   */
   readonly maxPollDelayMs?: number
 }
 
@@ -56,7 +61,7 @@ export interface StoreMachineDeps {
   readonly pdEndpoints: readonly string[]
 }
 
-/** What runs on a machine while its process is up. */
+/** The components of a running store process. */
 export interface StoreProcess {
   readonly node: ComposedNode
   readonly engine: KvEngine
@@ -72,10 +77,10 @@ export class StoreMachine {
   #clock: ProcessClock
   #running: StoreProcess | undefined
   #startCount = 0
-  /** A real node has this in the marker of its data directory. */
+  /** The cluster ID, kept across restarts. A real node persists it in the marker file of its data directory. */
   #clusterId: ClusterId | undefined
   #isClosing = false
-  /** Ends a process whose store has failed, if it still runs. */
+  /** Terminates the process if its store has failed but it has not exited yet. */
   #exitFailed = () => {}
   #unlink: (() => void)[] = []
   storeId: StoreId | undefined
@@ -99,7 +104,7 @@ export class StoreMachine {
     return this.#clock
   }
 
-  /** Does not wait for startup to finish, because its dependencies may be down. */
+  /** Starts the process. Does not wait for startup to finish, because PD or other stores may be down. */
   start(): void {
     this.#exitFailed()
     if (!this.#clock.isKilled) return
@@ -208,8 +213,8 @@ export class StoreMachine {
   }
 
   /**
-   * Shuts the process down gracefully, as on SIGTERM, in the same order as `StorageNode`. Whatever other nodes do, this
-   * must take little more than `server.graceful-shutdown-timeout`.
+   * Shuts the process down gracefully, as on SIGTERM, in the same order as `StorageNode`. Regardless of the state of
+   * other nodes, shutdown must not take much longer than `server.graceful-shutdown-timeout`.
    */
   async close(): Promise<void> {
     const clock = this.#clock
@@ -238,7 +243,7 @@ export class StoreMachine {
     if (clock === this.#clock) this.failures.push(new Error(`shutdown did not finish within ${waitedMs} ms`))
   }
 
-  /** Simulates a power cut on this machine. */
+  /** Simulates a power failure on this machine. */
   crash(): void {
     if (this.#clock.isKilled) return
     this.#end()

@@ -4,8 +4,8 @@ import type { ColumnFamily, EngineIterator, EngineSnapshot, IterateOptions, Mayb
 export type ReadWait = () => Promise<void> | undefined
 
 /**
- * A snapshot with delayed reads. On a memory engine a command reads, decides and writes without time passing. On a busy
- * disk these steps are milliseconds apart, and leadership can move away and back in between.
+ * A snapshot whose reads are delayed. On a memory engine, no simulated time passes between a command's reads and its
+ * writes. On a busy disk they are milliseconds apart, and the leader can be transferred away and back in between.
  */
 export class SlowSnapshot implements EngineSnapshot {
   readonly #inner: EngineSnapshot
@@ -33,7 +33,7 @@ export class SlowSnapshot implements EngineSnapshot {
   }
 }
 
-/** Seeks are delayed. The steps after them are not, as if the blocks had been read ahead. */
+/** Delays seeks, but not `next` and `prev`, to simulate readahead. */
 class SlowIterator implements EngineIterator {
   readonly #inner: EngineIterator
   readonly #wait: ReadWait

@@ -19,7 +19,7 @@ const maxSnapshotCount = 8
 /** Observes every message that a store sends to another. */
 export type MessageListener = (from: StoreId, to: StoreId, message: Uint8Array) => void
 
-/** The stores that can be reached over a {@link Network}. */
+/** The registry of Raft transports between the stores on a {@link Network}. */
 export class StoreLinks {
   readonly #network: Network
   readonly #links = new Map<StoreId, StoreLink>()
@@ -85,7 +85,7 @@ class StoreLink implements Transport {
     const { network, process, peers, host, watch } = this.#deps
     const target = peers.get(to)
     watch(this.storeId, to, message)
-    // A missing connection is detected, but a message lost by the network is not.
+    // The sender is notified if there is no connection, but not if the network drops the message.
     if (target === undefined || !target.#isUp) {
       this.#counts = { ...this.#counts, droppedCount: this.#counts.droppedCount + 1 }
       process.after(0, () => this.#reportUnreachable(to))

@@ -18,7 +18,7 @@ import {
   minLz4MatchBytes,
 } from '../lz4-block.ts'
 
-/** Must be the same as in assembly/layout.ts, or else the blocks would differ from the kernel's. */
+/** Log2 of the hash table size. Must match assembly/layout.ts, or the output would differ from the WASM kernel's. */
 const tableBits = 12
 
 /**
@@ -27,8 +27,8 @@ const tableBits = 12
  */
 export function createReferenceCompressor(): Compressor {
   const table = new Int32Array(1 << tableBits)
-  // Position of the next call's first byte. Positions keep increasing across calls, so that the table need not be
-  // cleared: see assembly/lz4.ts.
+  // Virtual position of the next call's first input byte. Positions keep increasing across calls, so that the table
+  // need not be cleared; see assembly/lz4.ts.
   let clock = maxLz4Distance + 1
 
   const compressInto = (data: Uint8Array, target: Uint8Array, offset: number, acceleration: number): number => {
@@ -134,7 +134,7 @@ function decompress(block: Uint8Array, rawLength: number): Uint8Array {
   const target = new Uint8Array(rawLength)
   let at = 0
   let to = 0
-  /** Reads the rest of a length that did not fit into its half of the token. */
+  /** Reads the extra bytes of a length that did not fit into its 4-bit token field. */
   const restOfLength = (): number => {
     let rest = 0
     for (let more = 255; more === 255; rest += more) {

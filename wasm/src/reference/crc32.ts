@@ -1,7 +1,10 @@
 import { checkArgument, checkBytes, is } from '@stratakv/core'
 import { buildCrc32Tables } from '../crc-tables.ts'
 
-/** Computes the checksum of `bytes`. `seed` is the result of the bytes before them. Returns an unsigned 32-bit number. */
+/**
+ * Computes the checksum of `bytes`. `seed` is the checksum of the preceding data, if any. Returns an unsigned 32-bit
+ * number.
+ */
 export type Crc32 = (bytes: Uint8Array, seed?: number) => number
 
 /**

@@ -1,12 +1,15 @@
 import { checkArgument, checkBytes, is } from '@stratakv/core'
 import { buildCrc64Tables } from '../crc-tables.ts'
 
-/** Computes the checksum of `bytes`. `seed` is the result of the bytes before them. Returns an unsigned 64-bit number. */
+/**
+ * Computes the checksum of `bytes`. `seed` is the checksum of the preceding data, if any. Returns an unsigned 64-bit
+ * number.
+ */
 export type Crc64 = (bytes: Uint8Array, seed?: bigint) => bigint
 
 /**
  * A 64-bit reflected CRC that processes eight bytes at a time, as 32-bit halves. Builds 16 KiB of tables, so create one
- * and reuse it. The register is a `bigint` only on the way in and out.
+ * and reuse it. `bigint` is used only for the seed and the result.
  */
 export function createReferenceCrc64(polynomial: bigint): Crc64 {
   const { low: lows, high: highs } = buildCrc64Tables(polynomial)

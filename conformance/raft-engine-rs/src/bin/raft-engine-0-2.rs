@@ -47,7 +47,7 @@ impl Store for Store02 {
         if let Some(threads) = options.recovery_threads {
             config.recovery_threads = threads as usize;
         }
-        Ok(Self { engine: Engine::open(config).map_err(text)?, dir: dir.into() })
+        Ok(Self { engine: Engine::open(config).map_err(error_message)?, dir: dir.into() })
     }
 
     fn write(&self, changes: Vec<Change>, sync: bool) -> Result<usize, String> {
@@ -56,7 +56,7 @@ impl Store for Store02 {
             match change {
                 Change::Append { region, entries } => {
                     let entries: Vec<Payload> = entries.into_iter().map(Payload::new).collect();
-                    batch.add_entries::<Entry>(region, &entries).map_err(text)?;
+                    batch.add_entries::<Entry>(region, &entries).map_err(error_message)?;
                 }
                 Change::Put { region, key, value } => batch.put(region, key, value),
                 Change::Delete { region, key } => batch.delete(region, key),
@@ -64,15 +64,15 @@ impl Store for Store02 {
                 Change::Clean { region } => batch.add_command(region, Command::Clean),
             }
         }
-        self.engine.write(&mut batch, sync).map_err(text)
+        self.engine.write(&mut batch, sync).map_err(error_message)
     }
 
     fn sync(&self) -> Result<(), String> {
-        self.engine.sync().map_err(text)
+        self.engine.sync().map_err(error_message)
     }
 
     fn purge(&self) -> Result<Vec<u64>, String> {
-        self.engine.purge_expired_files().map_err(text)
+        self.engine.purge_expired_files().map_err(error_message)
     }
 
     fn rewrite_append_queue(&self) -> Result<(), String> {
@@ -93,16 +93,16 @@ impl Store for Store02 {
 
     fn entries(&self, region: u64, from: u64, to: u64) -> Result<Vec<Vec<u8>>, String> {
         let mut entries = vec![];
-        self.engine.fetch_entries_to::<Entry>(region, from, to + 1, None, &mut entries).map_err(text)?;
+        self.engine.fetch_entries_to::<Entry>(region, from, to + 1, None, &mut entries).map_err(error_message)?;
         Ok(entries.into_iter().map(|entry| entry.bytes).collect())
     }
 
-    /// This version can look a key up but not list them, so the keys are those that its files name.
+    /// This version can look up keys but not list them, so the keys are collected from the log files.
     fn pairs(&self, region: u64) -> Result<Pairs, String> {
         let keys = keys_in_files(&self.dir)?;
         let mut pairs = vec![];
         for key in keys.get(&region).into_iter().flatten() {
-            if let Some(value) = self.engine.get_message::<Payload>(region, key).map_err(text)? {
+            if let Some(value) = self.engine.get_message::<Payload>(region, key).map_err(error_message)? {
                 pairs.push((key.clone(), value.bytes));
             }
         }
@@ -112,10 +112,10 @@ impl Store for Store02 {
 
 fn keys_in_files(dir: &Path) -> Result<BTreeMap<u64, BTreeSet<Vec<u8>>>, String> {
     let mut keys = BTreeMap::<u64, BTreeSet<Vec<u8>>>::new();
-    for item in Engine::dump(dir).map_err(text)? {
-        let item = item.map_err(text)?;
+    for item in Engine::dump(dir).map_err(error_message)? {
+        let item = item.map_err(error_message)?;
         let mut encoded = vec![];
-        item.encode(&mut encoded).map_err(text)?;
+        item.encode(&mut encoded).map_err(error_message)?;
         if let Some(key) = key_of_item(&encoded) {
             keys.entry(item.raft_group_id).or_default().insert(key);
         }
@@ -132,6 +132,6 @@ fn key_of_item(mut encoded: &[u8]) -> Option<Vec<u8>> {
     encoded.get(..length).map(<[u8]>::to_vec)
 }
 
-fn text(error: raft_engine_0_2::Error) -> String {
+fn error_message(error: raft_engine_0_2::Error) -> String {
     error.to_string()
 }

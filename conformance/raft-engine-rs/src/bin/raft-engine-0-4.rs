@@ -51,7 +51,7 @@ impl Store for Store04 {
         if let Some(threads) = options.recovery_threads {
             config.recovery_threads = threads as usize;
         }
-        Engine::open(config).map(Self).map_err(text)
+        Engine::open(config).map(Self).map_err(error_message)
     }
 
     fn write(&self, changes: Vec<Change>, sync: bool) -> Result<usize, String> {
@@ -60,23 +60,23 @@ impl Store for Store04 {
             match change {
                 Change::Append { region, entries } => {
                     let entries: Vec<Payload> = entries.into_iter().map(Payload::new).collect();
-                    batch.add_entries::<Entry>(region, &entries).map_err(text)?;
+                    batch.add_entries::<Entry>(region, &entries).map_err(error_message)?;
                 }
-                Change::Put { region, key, value } => batch.put(region, key, value).map_err(text)?,
+                Change::Put { region, key, value } => batch.put(region, key, value).map_err(error_message)?,
                 Change::Delete { region, key } => batch.delete(region, key),
                 Change::Compact { region, index } => batch.add_command(region, Command::Compact { index }),
                 Change::Clean { region } => batch.add_command(region, Command::Clean),
             }
         }
-        self.0.write(&mut batch, sync).map_err(text)
+        self.0.write(&mut batch, sync).map_err(error_message)
     }
 
     fn sync(&self) -> Result<(), String> {
-        self.0.sync().map_err(text)
+        self.0.sync().map_err(error_message)
     }
 
     fn purge(&self) -> Result<Vec<u64>, String> {
-        self.0.purge_expired_files().map_err(text)
+        self.0.purge_expired_files().map_err(error_message)
     }
 
     fn rewrite_append_queue(&self) -> Result<(), String> {
@@ -99,7 +99,7 @@ impl Store for Store04 {
 
     fn entries(&self, region: u64, from: u64, to: u64) -> Result<Vec<Vec<u8>>, String> {
         let mut entries = vec![];
-        self.0.fetch_entries_to::<Entry>(region, from, to + 1, None, &mut entries).map_err(text)?;
+        self.0.fetch_entries_to::<Entry>(region, from, to + 1, None, &mut entries).map_err(error_message)?;
         Ok(entries.into_iter().map(|entry| entry.bytes).collect())
     }
 
@@ -110,11 +110,11 @@ impl Store for Store04 {
                 pairs.push((key.to_vec(), value.to_vec()));
                 true
             })
-            .map_err(text)?;
+            .map_err(error_message)?;
         Ok(pairs)
     }
 }
 
-fn text(error: raft_engine_0_4::Error) -> String {
+fn error_message(error: raft_engine_0_4::Error) -> String {
     error.to_string()
 }

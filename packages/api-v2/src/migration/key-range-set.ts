@@ -36,7 +36,7 @@ export class KeyRangeSet {
 
   has(key: Uint8Array): boolean {
     checkBytes('key', key)
-    // The last range that begins at or before the key is the only one that can have it.
+    // Only the last range that starts at or before the key can contain it.
     let low = 0
     let high = this.#ranges.length
     while (low < high) {
@@ -59,8 +59,8 @@ export class KeyRangeSet {
 
 /** Returns the intersection of two ranges, which may be empty (see {@link isEmpty}). */
 export function intersection(one: KeyRange, other: KeyRange): KeyRange {
-  checkArgument('one', one, keyRangeCheck)
-  checkArgument('other', other, keyRangeCheck)
+  checkArgument('left', one, keyRangeCheck)
+  checkArgument('right', other, keyRangeCheck)
   const start = compareBytes(one.start, other.start) > 0 ? one.start : other.start
   const end = compareEnds(one.end, other.end) < 0 ? one.end : other.end
   return { start, end }

@@ -27,9 +27,12 @@ const phases: readonly string[] = [
 /** The migration state, which all stores of a cluster follow. Stored as JSON in PD. */
 export interface MigrationState {
   readonly phase: MigrationPhase
-  /** Increases with each phase change. A store ignores a state with a lower step than it has seen. */
+  /** Incremented on each phase change. A store ignores a state whose step is lower than the highest it has seen. */
   readonly step: number
-  /** Sequence number of the migration. Requests that a store created for an earlier migration are rejected. */
+  /**
+   * Sequence number of the migration (the field name is part of the stored format). Requests that a store created for
+   * an earlier migration are rejected.
+   */
   readonly move: number
   /** Why the last commit, or the migration itself, was aborted. */
   readonly note?: string
@@ -61,13 +64,13 @@ export interface StoreReport {
   readonly done: readonly (readonly [start: string, end: string])[]
   /** The most recent API V1 raw clients, latest first. */
   readonly v1Callers: readonly V1Caller[]
-  /** How long this store has been monitoring for such clients. */
+  /** How long this store has been monitoring API V1 raw requests, in seconds. */
   readonly watchedSeconds: number
-  /** Keys that this store has compared with their copies since it started. */
+  /** Number of keys that this store has compared with their API V2 copies since it started. */
   readonly comparedCount: number
-  /** Copies that this store has written. */
+  /** Number of API V2 copies that this store has written. */
   readonly copiedCount: number
-  /** Recently written keys that must be copied again. */
+  /** Number of recently written keys that must be copied again. */
   readonly waitingCount: number
   /** Blockers: a hex-encoded sample of the keys that cannot be migrated. */
   readonly obstacles: readonly string[]

@@ -46,8 +46,8 @@ const successors: Partial<Record<MigrationPhase, MigrationPhase>> = {
 }
 
 /**
- * Returns the next state if the current step is complete. Any store may write it, because PD's compare-and-swap accepts
- * only one update of the state that was read.
+ * Returns the next state if the current step is complete. Any store may write it to PD; the write is a
+ * compare-and-swap, so only one store succeeds.
  */
 export function nextState(view: MigrationView): MigrationState | undefined {
   checkArgument('view', view, is.anyObject)

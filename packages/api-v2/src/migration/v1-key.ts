@@ -29,7 +29,7 @@ export function v1KeyKindOf(key: Uint8Array): V1KeyKind {
   checkBytes('key', key)
   if (isReservedKey(key)) return 'reserved'
   if (!isVersionKey(key)) return 'raw'
-  // Keyspaces with ids from 65536 on.
+  // A versioned key of a keyspace whose ID is 65536 or higher.
   if (key[0] === 0x72 || key[0] === 0x78) return 'reserved'
   return isTidbKey(decodeBytes(key).key) ? 'tidb' : 'raw'
 }
@@ -50,7 +50,10 @@ export function isTidbKey(key: Uint8Array): boolean {
   )
 }
 
-/** True for `r` or `x`, followed by a zero byte. Keyspaces have such keys if their id is below 65536. */
+/**
+ * True if the key starts with `r` or `x` followed by a zero byte, as do the keys of all keyspaces with an ID below
+ * 65536.
+ */
 export function isReservedKey(key: Uint8Array): boolean {
   checkBytes('key', key)
   return key[1] === 0 && (key[0] === 0x72 || key[0] === 0x78)

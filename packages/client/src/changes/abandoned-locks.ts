@@ -7,7 +7,7 @@ import type { Span } from './span.ts'
  * sooner, and the locks of a crashed client expire after 3 seconds at the earliest.
  */
 export const maxStalledMs = 5000
-/** Maximum number of spans checked per round. The others are checked once these advance. */
+/** Maximum number of spans whose locks are resolved per round. The remaining spans are handled in later rounds. */
 const maxSpanCount = 16
 
 /** Resolves the locks of finished or expired transactions that started at or before `upTo`, in a range of user keys. */
@@ -57,11 +57,11 @@ export class AbandonedLocks {
     this.#lastResolvedTs = lastResolvedTs
     try {
       for (const span of isStalled ? spans.slice(0, maxSpanCount) : []) {
-        // A region is resolved up to its oldest lock, or to one timestamp before.
+        // A region's resolved timestamp equals the start timestamp of its oldest lock, or is one less.
         await resolveLocks(lastResolvedTs! + 1n, span.source.userRange(span.keys), signal)
       }
     } catch (error) {
-      // An unavailable region has no changes either. It is checked again in the next round.
+      // The region is unavailable, so it delivers no changes anyway. Retry in the next round.
       if (!(error instanceof BackoffExhaustedError)) {
         onFailed(error)
         return

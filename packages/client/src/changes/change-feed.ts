@@ -55,8 +55,8 @@ const maxBatchSize = 1024
 const maxRouteCount = 128
 
 /**
- * Subscribes to all regions in the key range of one iteration. When a subscription ends, its keys are resubscribed from
- * their resolved timestamp.
+ * A change feed: subscribes to all regions in a key range, for one iteration over `Changes`. When a subscription ends,
+ * its keys are resubscribed from their resolved timestamp.
  */
 export class ChangeFeed implements SubscriptionHost {
   readonly merged: MergedChanges
@@ -69,15 +69,21 @@ export class ChangeFeed implements SubscriptionHost {
   readonly #streams = new Map<string, EventStream>()
   /** Keyed by key kind and region ID. */
   readonly #subscriptions = new Map<string, RegionSubscription>()
-  /** Spans that have reached the ceiling. They are resubscribed once it is lifted. */
+  /**
+   * Spans left unsubscribed because they reached the ceiling (see {@link MergedChanges}). They are resubscribed once
+   * the ceiling is removed.
+   */
   #parked: Span[] = []
   #requestCount = 0
   #isPaused = false
-  /** The first batch is emitted as soon as all regions are subscribed. */
+  /**
+   * When the last batch was emitted. The initial value lets the first batch be emitted as soon as all regions are
+   * subscribed.
+   */
   #lastBatchAt = Number.NEGATIVE_INFINITY
   /** Checkpoint of the last batch. */
   #lastCheckpoint: Timestamp | undefined
-  /** Timestamp of the change for which newer resolved timestamps were last requested. */
+  /** Timestamp of the blocked change for which newer resolved timestamps were last requested. */
   #resolvedTsRequestedFor: Timestamp | undefined
   #safePoint: ConsumerSafePoint | undefined
   readonly #abandoned: AbandonedLocks
@@ -263,15 +269,16 @@ export class ChangeFeed implements SubscriptionHost {
   }
 
   /**
-   * After a merge, the region may already have a subscription for its previous range. One subscription then covers
-   * both.
+   * Subscribes to `span` in one region. After a merge, the region may already have a subscription for its previous
+   * range; it is replaced by one subscription that covers both.
    */
   #join(span: Span, route: RegionWithLeader): void {
     const earlier = this.#subscriptions.get(subscriptionKey(span, route))
     if (earlier !== undefined) this.#unsubscribe(earlier)
     const old = [span]
     for (const other of earlier?.spans ?? []) {
-      // The region may also have lost keys since. A store silently clips a subscription to its region, so those need a new route.
+      // The region's range may also have shrunk since then. A store silently clips a subscription to its region, so
+      // keys outside the region must be located again.
       if (isWithinRegion(other.keys, route)) old.push(other)
       else void this.#locateAndSubscribe(other, routeMiss())
     }
@@ -335,8 +342,9 @@ export class ChangeFeed implements SubscriptionHost {
   }
 
   /**
-   * Requests newer resolved timestamps from the stores that block a change, once per blocked change. The store that
-   * just sent a message is skipped, because it advances its resolved timestamp promptly after a change anyway.
+   * If a change is waiting for lagging stores, asks them for newer resolved timestamps, once per blocked change. The
+   * store that just sent a message is skipped, because it advances its resolved timestamp promptly after a change
+   * anyway.
    */
   #requestResolvedTsFromOthers(from: EventStream): void {
     const { blocked } = this.merged
@@ -395,7 +403,10 @@ export class ChangeFeed implements SubscriptionHost {
   }
 }
 
-/** Picks the peer to subscribe to. If it is not the leader, its error names the leader. */
+/**
+ * Picks the peer to subscribe to. If that peer is not the leader, it responds with a NotLeader error that names the
+ * leader.
+ */
 function targetOf({ region, leader }: RegionWithLeader): RegionWithLeader['region']['peers'][number] {
   return leader ?? region.peers.find((peer) => peer.role !== 'learner') ?? region.peers[0]!
 }

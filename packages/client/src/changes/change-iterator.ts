@@ -4,7 +4,8 @@ import type { ChangeFeed } from './change-feed.ts'
 
 /**
  * Iterates over the batches of a feed, which is opened on the first `next`. Ending the iteration closes the feed
- * immediately, even while `next` is waiting for a change; a plain generator would end only after that call.
+ * immediately, even while `next` is waiting for a change; a plain generator would first wait for that `next` to
+ * complete.
  */
 export function iterateBatches(
   open: (signal: AbortSignal) => Promise<ChangeFeed>,

@@ -5,10 +5,10 @@ import { InvalidArgumentError } from '../errors.ts'
 import { boundaryRange, firstKeyFrom } from '../txn/region-boundary.ts'
 import type { ChangeKind } from './change.ts'
 
-/** The subscribed keys of one kind. */
+/** The subscribed key range for one key kind (raw or transactional). */
 export interface ChangeSource {
   readonly kind: ChangeKind
-  /** The `kv_api` value for this kind of keys. */
+  /** The `kv_api` value of the CDC request for this key kind. */
   readonly api: KvApi
   /** The range, encoded like region boundaries. */
   readonly boundaries: KeyRange
@@ -45,7 +45,7 @@ export function changeSources(
   ]
 }
 
-/** The keys of a keyspace have a prefix, which the user does not see. */
+/** Creates the source for a keyspace. Stored keys carry the keyspace prefix, which is stripped from user keys. */
 function keyspaceSource(kind: ChangeKind, keyspaceId: number, { start, end }: KeyRange): ChangeSource {
   const prefix = keyspacePrefix(kind, keyspaceId)
   const stored: KeyRange = {

@@ -1,7 +1,7 @@
 import { is, type Timestamp } from '@stratakv/core'
 import { type KeyRangeInput, keyRangeShape } from '../bytes.ts'
 
-/** Raw keys are written by `raw`, transactional ones by transactions. */
+/** The API that wrote a key: the raw API or a transaction. */
 export type ChangeKind = 'raw' | 'txn'
 
 /** A put or delete of one key. The caller owns its byte arrays. */
@@ -45,9 +45,9 @@ export interface ChangeOptions {
   /**
    * Delivers the changes after this timestamp, such as a saved checkpoint or the timestamp of a snapshot. Default: now.
    *
-   * Stores timestamp raw writes from a prefetched TSO batch, so a raw write can have an earlier timestamp than one that
-   * PD allocated just before it. To miss no raw write, read the existing keys after the first batch has arrived,
-   * instead of choosing a timestamp.
+   * Stores take the timestamps of raw writes from a prefetched TSO batch, so a raw write can get a lower timestamp than
+   * a timestamp that PD allocated before the write. To avoid missing raw writes, omit `from` and read the existing keys
+   * after the first batch has arrived.
    */
   readonly from?: Timestamp | undefined
   /** Restricts the feed to raw or transactional keys. Default: both in API V2, and transactional keys in API V1. */

@@ -4,11 +4,11 @@ import { TimestampUnavailableError } from '../txn/errors.ts'
 import type { ChangeRetention } from './change.ts'
 import { ChangesExpiredError } from './errors.ts'
 
-/** Number of renewals per TTL period. */
+/** Number of times the safe point is renewed per TTL period. */
 const renewalCount = 3
-/** Maximum renewal interval. A consumer that keeps up delays GC by about this long, regardless of its TTL. */
+/** Maximum renewal interval. An up-to-date consumer holds back GC by about this long, regardless of its TTL. */
 const maxRenewalSeconds = 60
-/** Prefix of the service IDs, which keeps them from replacing the safe points of other services. */
+/** Prefix of the service IDs, so that consumer names cannot collide with the IDs of other services. */
 const namePrefix = 'changes/'
 
 export interface ConsumerSafePointDeps {
@@ -48,7 +48,7 @@ export class ConsumerSafePoint {
     return safePoint
   }
 
-  /** Releases the changes up to `timestamp`. PD is updated at the next renewal. */
+  /** Allows GC of the changes up to `timestamp`. PD is updated at the next renewal. */
   advance(timestamp: Timestamp): void {
     this.#from = timestamp
   }
@@ -65,11 +65,12 @@ export class ConsumerSafePoint {
     const wrapError = (cause: unknown) => new TimestampUnavailableError('safe point', cause)
     const from = this.#from
     const renewalSeconds = Math.min(seconds / renewalCount, maxRenewalSeconds)
-    // The consumer may stop just before the next renewal, and PD rounds its clock down to whole seconds.
+    // Extend the TTL by one renewal interval, because the consumer may stop just before the next renewal, and by one
+    // second, because PD rounds its clock down to whole seconds.
     const ttlSeconds = seconds + Math.ceil(renewalSeconds) + 1
     const update = () => placementDriver.updateServiceSafePoint(`${namePrefix}${name}`, from, ttlSeconds)
     const lowest = await retryPdRequest(scope, update, wrapError)
-    // PD ignores a service safe point below the lowest one, without an error.
+    // PD silently ignores a service safe point below the current minimum.
     if (lowest.safePoint > from) throw new ChangesExpiredError(from, lowest.safePoint)
     if (this.#isClosed) return
     const renewLater = () => {

@@ -41,7 +41,10 @@ export class EventStream {
     this.#call.onEnd((error) => this.#end(error))
   }
 
-  /** A stream allows one subscription per region, so any earlier one must have been deregistered. */
+  /**
+   * A stream allows one subscription per region, so an earlier subscription to the same region must have been
+   * deregistered.
+   */
   register(subscription: Subscription): void {
     this.#subscriptions.set(subscription.request.regionId, subscription)
     // Requests are small and bounded by the number of regions, so backpressure is ignored.

@@ -18,12 +18,12 @@ export interface Retry {
   readonly routes: readonly RegionWithLeader[]
 }
 
-/** True when a new stream would not recover what this one failed to deliver. */
+/** Returns true if the stream failed with a status that reconnecting cannot fix. */
 export function isFatal({ status }: RpcStatusError): boolean {
   return status === rpcStatus.dataLoss || nonRetryableStatuses.has(status)
 }
 
-/** Backs off, and then looks the keys up in PD. */
+/** Returns a {@link Retry} that backs off and then reloads the routes from PD. */
 export function routeMiss(): Retry {
   const cause = new RouteUnknownError('region of the subscribed range')
   return { backoff: 'region-miss', cause, retryAfterMs: 0, routes: [] }

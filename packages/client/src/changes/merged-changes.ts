@@ -2,7 +2,7 @@ import { maxTimestamp, type Timestamp } from '@stratakv/core'
 import type { Change, ChangeBatch } from './change.ts'
 import { ChangeSorter } from './change-sorter.ts'
 
-/** The progress of one source of changes. */
+/** The resolved timestamp of one part (span) of the subscribed range. */
 export interface Progress {
   /**
    * All changes up to this timestamp have arrived. Once the part is registered, only {@link MergedChanges} updates it.
@@ -30,8 +30,8 @@ export class MergedChanges {
   #checkpoint: Timestamp
   #ceiling: Timestamp = maxTimestamp
   /**
-   * Cached, and undefined when it must be recomputed. There can be thousands of regions, and messages with only one
-   * change each.
+   * Cached minimum resolved timestamp; undefined when it must be recomputed. Computing it per message would be too slow
+   * with thousands of regions.
    */
   #frontier: Timestamp | undefined
 
@@ -70,12 +70,12 @@ export class MergedChanges {
     return this.#frontier
   }
 
-  /** True if so much is buffered for the consumer that the streams should be paused. */
+  /** True if the streams should be paused: the buffer is more than half full and has changes ready for the consumer. */
   get isFull(): boolean {
     return this.#order.bytes > this.#options.maxBytes / 2 && this.#order.firstTimestamp <= this.frontier
   }
 
-  /** Replaces parts with others that cover the same keys. */
+  /** Replaces the parts in `old` with `parts`, which cover the same keys. */
   replace(old: readonly Progress[], parts: readonly Progress[]): void {
     for (const part of old) this.#parts.delete(part)
     for (const part of parts) this.#parts.add(part)

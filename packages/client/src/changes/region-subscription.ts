@@ -20,9 +20,11 @@ export interface SubscriptionHost {
   /** The store has ended the subscription. */
   onRejected(subscription: RegionSubscription, error: FeedError): void
   onDisconnected(subscription: RegionSubscription, error: RpcStatusError | undefined): void
-  /** A value was dropped to save memory, and is needed now. */
+  /** A commit arrived for a prewrite whose value was dropped to save memory. */
   onValueMissing(subscription: RegionSubscription): void
-  /** Changes above the ceiling are being discarded, so the subscription is useless for now. */
+  /**
+   * The subscription has reached the ceiling (see {@link MergedChanges}), so its further changes would be discarded.
+   */
   onCeiling(subscription: RegionSubscription): void
   /** A non-retryable error occurred. */
   onFailed(error: unknown): void
@@ -49,7 +51,10 @@ export class RegionSubscription implements Subscription {
   #state: 'scanning' | 'checking' | 'live' | 'ended' = 'scanning'
   /** The latest resolved timestamp received from the store. */
   #resolvedTs: Timestamp = 0n
-  /** Upper bound of the changes that this subscription will not deliver again, including those that earlier subscriptions have buffered. */
+  /**
+   * Highest timestamp of the changes delivered so far, including by earlier subscriptions to these spans. The store
+   * does not resend them on this subscription.
+   */
   #newest: Timestamp
   /** True if changes above the ceiling arrived and were discarded. */
   #hasDroppedChanges = false
@@ -88,7 +93,10 @@ export class RegionSubscription implements Subscription {
     this.#rows.dropPrewrites()
   }
 
-  /** Call this once the host has taken the spans back. Further events are ignored. */
+  /**
+   * Marks the subscription as ended, so that further events are ignored. Call it once the host has taken over the
+   * spans.
+   */
   end(): void {
     this.#state = 'ended'
     this.#rows.dropPrewrites()
@@ -119,12 +127,15 @@ export class RegionSubscription implements Subscription {
     if (this.#state !== 'ended') this.#host.onDisconnected(this, error)
   }
 
-  /** The newest changes of all regions were dropped. */
+  /** Called after the feed has dropped its newest buffered changes to free memory. */
   onShrunk(): void {
     if (this.#newest > this.#host.merged.ceiling) this.#hasDroppedChanges = true
   }
 
-  /** Checks the safe point after the incremental scan, so that the check covers everything the scan read. */
+  /**
+   * Checks the GC safe point. This is done after the incremental scan, so that it also detects GC that ran during the
+   * scan.
+   */
   #check(): void {
     this.#state = 'checking'
     const goLive = () => {

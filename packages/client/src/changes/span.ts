@@ -9,7 +9,7 @@ export interface Span {
   readonly keys: KeyRange
   /** All changes to these keys up to this timestamp have arrived. */
   resolved: Timestamp
-  /** Backoff state since the span was last live. Undefined if there has been no backoff. */
+  /** Backoff state accumulated since the span's subscription was last live. Undefined if there has been no backoff. */
   scope: CallScope | undefined
 }
 

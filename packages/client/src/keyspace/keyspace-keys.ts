@@ -8,9 +8,9 @@ import { firstKeyFrom } from '../txn/region-boundary.ts'
  * Translates between user keys and API V2 keys, which start with a four-byte prefix that holds the key mode (raw or
  * transactional) and the keyspace ID.
  *
- * **Boundaries.** Callers compare raw user keys with region boundaries directly, and transactional ones in their
- * memcomparable encoding. API V2 encodes all region boundaries, including the prefix. `boundary` and `within` translate
- * between the two.
+ * **Region boundaries.** Callers work as in API V1: they compare raw keys with region boundaries directly, and
+ * transactional keys in memcomparable encoding. In API V2, all region boundaries are memcomparable-encoded and include
+ * the prefix. `toBoundary` and `clipRegion` translate between the two forms.
  */
 export class KeyspaceKeys {
   readonly #mode: KeyspaceMode
@@ -33,7 +33,7 @@ export class KeyspaceKeys {
     return full
   }
 
-  /** Like `add`, for the exclusive end of a range. An empty end maps to the end of the keyspace. */
+  /** Like `addPrefix`, for the exclusive end of a range. An empty end maps to the end of the keyspace. */
   addEnd(end: Uint8Array): Uint8Array {
     return end.length === 0 ? this.#end : this.add(end)
   }
@@ -55,7 +55,7 @@ export class KeyspaceKeys {
     return encodeBytes(this.add(this.#userKeyAt(key)))
   }
 
-  /** Like `boundary`, for the exclusive end of a range. */
+  /** Like `toBoundary`, for the exclusive end of a range. */
   endBoundary(end: Uint8Array): Uint8Array {
     return encodeBytes(end.length === 0 ? this.#end : this.add(this.#userKeyAt(end)))
   }

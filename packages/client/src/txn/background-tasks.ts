@@ -21,8 +21,8 @@ export class BackgroundTasks {
   readonly #clock: Clock
   readonly #options: BackgroundTasksOptions
   /**
-   * Each task has its own abort controller, because a shared signal would accumulate a listener for every call they
-   * make.
+   * Each task has its own abort controller, because a shared signal would accumulate a listener for every RPC of every
+   * task.
    */
   readonly #running = new Map<Promise<void>, AbortController>()
   #isClosed = false
@@ -32,7 +32,10 @@ export class BackgroundTasks {
     this.#options = options
   }
 
-  /** Starts the task, or returns false if the limit is reached or this is closed. Errors from the task are ignored. */
+  /**
+   * Starts the task. Returns false instead if `maxTasks` is reached or `close` has completed. Errors from the task are
+   * ignored.
+   */
   start(task: (signal: AbortSignal) => Promise<void>): boolean {
     if (this.#isClosed || this.#running.size >= this.#options.maxTasks) return false
     const abort = new AbortController()

@@ -190,14 +190,14 @@ export abstract class BaseTransaction implements AsyncDisposable {
     if (this.#state === 'active') await this.abandon()
   }
 
-  /** True when a commit has nothing to do. */
+  /** True if the transaction has nothing to commit. */
   protected get isUntouched(): boolean {
     return this.buffer.entryCount === 0
   }
 
   /**
-   * Commits the buffered writes. After a failure, the transaction has no locks left, or other clients will resolve
-   * them.
+   * Commits the buffered writes. After a failure, the transaction's locks have been rolled back or are left for other
+   * clients to resolve.
    */
   protected abstract commitBuffer(scope: CallScope): Promise<Timestamp | undefined>
 

@@ -4,8 +4,8 @@ import type { BufferedKey, MemBuffer } from './mem-buffer.ts'
 import { defaultScanPageSize, type TxnScanOptions } from './snapshot-scan.ts'
 
 /**
- * Scans the stored pairs merged with the transaction's buffered writes as of the start of the scan. `stored` scans the
- * stored pairs with the given options.
+ * Scans the stored pairs, merged with the transaction's buffered writes as of the start of the scan. `scanStored` scans
+ * the transaction's snapshot with the given options.
  */
 export async function* bufferedScan(
   buffer: MemBuffer,

@@ -19,7 +19,7 @@ export class BypassedLocks {
     return this.#ignorable.size === 0 && this.#accessible.size === 0
   }
 
-  /** Returns false if all of them were already known. */
+  /** Adds transactions by start timestamp. Returns false if all were already known. */
   add(ignorable: readonly Timestamp[], accessible: readonly Timestamp[]): boolean {
     let isNew = false
     for (const startTs of ignorable) isNew = addTo(this.#ignorable, startTs) || isNew

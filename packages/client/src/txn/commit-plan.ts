@@ -12,8 +12,8 @@ const maxAsyncCommitKeyBytes = 4096
 /** Minimum lock TTL. A small transaction commits well within it. */
 export const minLockTtlMs = 3000
 /**
- * A heartbeat extends the lock TTL to the transaction's age plus this. It also caps the size-based TTL (client-go's
- * ManagedLockTTL).
+ * A heartbeat sets the lock TTL to the transaction's age plus this value, which is also the upper limit of the
+ * size-based TTL (client-go's ManagedLockTTL).
  */
 export const managedLockTtlMs = 20_000
 /** Heartbeats stop at this transaction age, so that a hung client cannot block others forever. */
@@ -22,7 +22,7 @@ export const maxTransactionAgeMs = 3_600_000
 const lockTtlMsPerRootMiB = 6000
 
 export interface CommitPlan {
-  /** All mutations. Existence checks take no part in the second phase. */
+  /** All mutations. `check-not-exists` mutations are only prewritten, never committed. */
   readonly mutations: readonly Mutation[]
   /** The primary key, whose lock determines the status of the transaction. */
   readonly primary: Uint8Array
@@ -49,7 +49,7 @@ export function planCommit(mutations: readonly Mutation[]): CommitPlan {
     bytes += key.length + value.length
   }
   const fitsAsyncCommit =
-    // A check leaves no lock that could carry its part of the commit timestamp.
+    // A `check-not-exists` mutation writes no lock, so it has nowhere to record its min_commit_ts.
     locking.length === mutations.length &&
     mutations.length <= maxAsyncCommitKeyCount &&
     keyBytes <= maxAsyncCommitKeyBytes

@@ -37,7 +37,7 @@ export class Committer {
   readonly #txn: CommittingTxn
   readonly #plan: CommitPlan
   readonly #options: CommitOptions
-  /** The mutations that leave locks, primary first. */
+  /** The mutations that write locks, primary first. */
   readonly #locking: readonly Mutation[]
 
   /** `mutations` must not be empty. For a pessimistic transaction, the primary comes first. */
@@ -96,8 +96,8 @@ export class Committer {
   }
 
   /**
-   * Commits the primary key, which commits the transaction. Other keys of the same region are included in the request
-   * as far as they fit.
+   * Commits the primary key, which commits the transaction. Other keys in the same region are added to the request, up
+   * to the batch size limit.
    */
   async #commitPrimary(scope: CallScope): Promise<{ commitTs: Timestamp; rest: readonly Mutation[] }> {
     const keys = this.#locking.map(({ key }) => encodeBytes(key))
@@ -114,7 +114,8 @@ export class Committer {
         const response = await this.#env.regions.callRegion(scope, txnCommands.commit, region, request)
         if (response === 'moved') continue
         const failure = response.error?.abort ? extractKeyError(response.error, this.#txn.startTs) : undefined
-        // Below the GC safe point, the store cannot know the outcome of an earlier attempt.
+        // If the start timestamp is below the GC safe point, the store can no longer tell whether an earlier attempt
+        // committed.
         if (failure instanceof SnapshotTooOldError) throw failure
         tracker.onResponse()
         if (response.error === undefined) {

@@ -1,6 +1,6 @@
 import type { Instant, Timestamp } from '@stratakv/core'
 
-/** What the steps of a commit need to know about the transaction. */
+/** The transaction state that the commit phases need. */
 export interface CommittingTxn {
   readonly startTs: Timestamp
   /** When the client requested `startTs`. */

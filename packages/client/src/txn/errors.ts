@@ -41,8 +41,8 @@ export class DeadlockError extends ClientError {
   /** The key that this transaction waited for. */
   readonly key: Uint8Array
   /**
-   * The deadlock cycle: each transaction waits for that of the next entry, and the last for the first. Empty if the
-   * store does not report it.
+   * The wait-for cycle, in order: each entry waits for the transaction of the next entry, and the last entry waits for
+   * the first. Empty if the store does not report it.
    */
   readonly waitChain: readonly LockWaitEdge[]
   constructor(startTs: Timestamp, key: Uint8Array, lockStartTs: Timestamp, waitChain: readonly LockWaitEdge[]) {
@@ -122,7 +122,7 @@ export class TransactionTooLargeError extends ClientError {
   readonly requested: number
   readonly max: number
   constructor(limit: 'maxEntries' | 'maxTransactionBytes', requested: number, max: number) {
-    super(`the transaction is too large: with this write it would reach ${requested}, and ${limit} is ${max}`)
+    super(`the transaction is too large: this write would bring it to ${requested}, but ${limit} is ${max}`)
     this.limit = limit
     this.requested = requested
     this.max = max
@@ -168,8 +168,9 @@ export class KeyRejectedError extends ClientError {
 }
 
 /**
- * The wait for another transaction's lock timed out. A pessimistic transaction stays active, without the keys that the
- * call tried to lock. For other calls, this is the `cause` of the BackoffExhaustedError.
+ * The wait for another transaction's lock timed out. After a failed pessimistic lock call, the transaction stays active
+ * but does not hold the keys that the call tried to lock. For other calls, this error is the `cause` of the
+ * BackoffExhaustedError.
  */
 export class KeyLockedError extends ClientError {
   readonly code = 'CLIENT_KEY_LOCKED'

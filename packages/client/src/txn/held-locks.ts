@@ -40,7 +40,7 @@ export class HeldLocks {
   #fatalError: unknown
   /** Settles once all calls so far have finished. Never rejects. */
   #lastCall: Promise<unknown> = Promise.resolve()
-  /** Resolves once the released locks have been removed. Rejects if some may remain. */
+  /** Resolves once the pending pessimistic rollbacks have completed. Rejects if some locks may remain. */
   #released: Promise<void> | undefined
 
   constructor(env: TxnEnv, txn: CommittingTxn, buffer: MemBuffer) {
@@ -124,7 +124,7 @@ export class HeldLocks {
       await before
       if (this.#fatalError !== undefined) throw this.#fatalError
       scope.throwIfAborted()
-      // A late rollback could remove a lock that this call reacquires.
+      // Wait for pending rollbacks, because a late rollback could remove a lock that this call reacquires.
       if (this.#released !== undefined) await scope.withinBudget(this.#released)
       this.#released = undefined
       try {
@@ -149,8 +149,8 @@ export class HeldLocks {
       if (!this.#held.has(name)) missing.set(name, mutation)
     }
     if (missing.size === 0) return
-    // Lock in key order, so that of two transactions that want the same keys, one waits at the first key without
-    // holding any others.
+    // Lock in key order, so that if two transactions want the same keys, one of them waits at the first key without
+    // holding any of the others.
     const keys = [...missing].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, mutation]) => mutation)
     this.#primary ??= keys[0]!.key
     this.#heartbeat ??= new LockHeartbeat(this.#env, this.#txn, this.#primary, managedLockTtlMs)

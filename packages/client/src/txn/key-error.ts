@@ -10,7 +10,9 @@ import {
   WriteConflictError,
 } from './errors.ts'
 
-/** TiKV reports only as text that a pessimistic transaction has lost its locks (`src/storage/errors.rs`). */
+/**
+ * Matches the error message for lost pessimistic locks, for which TiKV has no KeyError field (`src/storage/errors.rs`).
+ */
 const lostLockText = /PessimisticLock(NotFound|RolledBack)/
 
 /**

@@ -28,7 +28,7 @@ const maxRequestsInFlight = 16
  * of the lock holder.
  */
 const maxStoreWaitMs = 10_000
-/** A store that responds faster than this cannot have waited, so the client backs off before retrying. */
+/** If a store responds faster than this, it did not wait for the lock, so the client backs off before retrying. */
 const minStoreWaitMs = 20
 
 interface Batch {
@@ -59,7 +59,7 @@ export class LockAcquisition {
     this.#forUpdateTs = options.forUpdateTs
   }
 
-  /** No lock of this call has a greater for_update_ts. */
+  /** Upper bound on the for_update_ts of the locks that this call acquired. */
   get forUpdateTs(): Timestamp {
     return this.#forUpdateTs
   }
@@ -83,7 +83,10 @@ export class LockAcquisition {
     await inParallel(batches, maxRequestsInFlight, (batch) => this.#lockBatch(scope.fork(), batch))
   }
 
-  /** True when the transaction has no locks before these: a request locks all its keys or none, and the primary comes first. */
+  /**
+   * True if `keys` will be the transaction's first locks. That is the batch with the primary, which is sent first and
+   * locks all its keys or none.
+   */
   #isFirstLock(keys: readonly Mutation[]): boolean {
     const { isFirst, primary } = this.#options
     return isFirst && keys.some(({ key }) => key === primary)
@@ -172,7 +175,7 @@ export class LockAcquisition {
       forUpdateTs,
       lockTtl: managedLockTtlMs + Math.ceil(now - beganAt),
       isFirstLock: this.#isFirstLock(keys),
-      // A negative number means no wait; 0 would be the store's own limit.
+      // A negative timeout means no wait, and 0 would select the store's default timeout.
       waitTimeout: leftMs <= 0 ? -1 : Math.min(leftMs, maxStoreWaitMs),
       returnValues: !hasWritten,
       minCommitTs: forUpdateTs + 1n,

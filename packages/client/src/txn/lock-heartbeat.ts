@@ -18,8 +18,8 @@ export class LockHeartbeat {
   readonly #txn: CommittingTxn
   readonly #primary: Uint8Array
   /**
-   * Created lazily by the first heartbeat, which most transactions never need. Aborting it costs more than the rest of
-   * a small transaction.
+   * Created lazily by the first heartbeat, which most transactions never send. Aborting a controller costs more CPU
+   * than all the other work of a small transaction.
    */
   #abortController: AbortController | undefined
   #timer: Timer | undefined
@@ -44,7 +44,7 @@ export class LockHeartbeat {
   #beat(now: Instant): void {
     const ageMs = now - this.#txn.beganAt
     if (ageMs > maxTransactionAgeMs) return
-    // Schedule the next heartbeat first, so that a hanging one does not stop the rest.
+    // Schedule the next heartbeat first, so that a hung request does not block later heartbeats.
     this.#arm(heartbeatIntervalMs)
     void this.#send(Math.ceil(ageMs) + managedLockTtlMs).catch(() => {})
   }

@@ -32,7 +32,7 @@ export interface LockResolverOptions {
   readonly resolvedCacheSize: number
 }
 
-/** The limit is client-go's ResolvedCacheSize. */
+/** The cache size is client-go's ResolvedCacheSize. */
 export const defaultLockResolverOptions: LockResolverOptions = { resolvedCacheSize: 2048 }
 
 /** Maximum number of concurrent requests per lookup. */
@@ -73,8 +73,8 @@ export class LockResolver {
   }
 
   /**
-   * Determines how a read at `readTs` may proceed past `locks`. It removes none of them, because the reader can bypass
-   * them immediately.
+   * Determines how a read at `readTs` may proceed past `locks`. Does not remove any lock, because the reader can bypass
+   * the locks of finished transactions.
    */
   async resolveForRead(
     scope: CallScope,
@@ -152,9 +152,9 @@ export class LockResolver {
     const resolvingPessimisticLock = lock.lockType === kvrpcpb.Op.PessimisticLock
     let forceSyncCommit = false
     let rollbackIfNotExist = false
-    // Each round returns, or sets one of the two flags. They are never reset.
+    // Each iteration either returns or sets one of the two flags, which are never reset, so the loop terminates.
     for (;;) {
-      // A store reports a TTL of 0 if the lock blocks a pessimistic transaction that must not wait for it. The maximum
+      // A store reports a TTL of 0 to make a pessimistic transaction resolve the lock without waiting. The maximum
       // timestamp makes the lock count as expired.
       const currentTs = lock.lockTtl === 0 ? maxTimestamp : await freshTimestamp(this.#deps, scope)
       const response = await this.#deps.regions.callKey(
@@ -229,7 +229,10 @@ export class LockResolver {
     })
   }
 
-  /** Resolves the locks of all keys together. Otherwise each would need its own lookup when it is encountered. */
+  /**
+   * Resolves the locks of all keys of an async commit transaction at once. Otherwise each lock would need its own
+   * status lookup when it is encountered.
+   */
   #finishAsyncCommit(scope: CallScope, primaryLock: kvrpcpb.LockInfo, status: FinalTxnStatus): Promise<void> {
     const keys = [primaryLock.primaryLock, ...primaryLock.secondaries]
     return this.#removal.resolveKeys(scope, primaryLock.lockVersion, keys, status)

@@ -13,7 +13,7 @@ export interface ResolveLocksOptions extends TxnCallOptions {
   readonly pageSize?: number | undefined
 }
 
-/** The page size of client-go's GC. */
+/** Matches the scan-lock limit of client-go's GC. */
 export const defaultLockPageSize = 1024
 
 export interface ResolveLocksResult {
@@ -62,7 +62,10 @@ export class LockSweep {
     }
   }
 
-  /** Handles one page. Resolves to the key at which the next page begins; `undefined` at the end. All keys here are encoded. */
+  /**
+   * Scans and resolves one page of locks. Resolves to the start key of the next page, or `undefined` after the last
+   * page. All keys are encoded.
+   */
   async #page(scope: CallScope, from: Uint8Array, end: Uint8Array): Promise<Uint8Array | undefined> {
     const limit = this.#options.pageSize ?? defaultLockPageSize
     const { regions, locks } = this.#env

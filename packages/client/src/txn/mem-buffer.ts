@@ -8,7 +8,10 @@ export interface Mutation {
   readonly key: Uint8Array
   /** Value of a put or an insert; empty for the other kinds. */
   readonly value: Uint8Array
-  /** For `lock` only: the value that a pessimistic transaction found when it locked the key. Its reads return this. */
+  /**
+   * For `lock` only: the value that a pessimistic transaction read when it locked the key. Later reads in the
+   * transaction return this value.
+   */
   readonly addLocked?: BufferedRead
 }
 
@@ -80,14 +83,14 @@ export class MemBuffer {
   put(key: Uint8Array, value: Uint8Array): void {
     const name = keyName(key)
     const before = this.#entries.get(name)
-    // This transaction relies on the key having been absent before. The commit still has to check that.
+    // If the key was inserted earlier in this transaction, the commit must still check that it does not exist.
     const kind = before !== undefined && mustNotExist(before) ? 'insert' : 'put'
     this.#set(name, { kind, key, value })
   }
 
   /**
-   * @throws KeyExistsError when this transaction has written the key, or found it when it locked it; EntryTooLargeError,
-   * TransactionTooLargeError
+   * @throws KeyExistsError if this transaction has written the key, or has locked it and found a value;
+   * EntryTooLargeError, TransactionTooLargeError
    */
   insert(key: Uint8Array, value: Uint8Array): void {
     const name = keyName(key)
@@ -208,7 +211,7 @@ function bytesOf({ key, value, addLocked }: Mutation): number {
   return key.length + value.length + (addLocked instanceof Uint8Array ? addLocked.length : 0)
 }
 
-/** Returns what a read sees of a mutation, or `undefined` if it sees the stored value. */
+/** Returns the value that a read sees for this mutation, or `undefined` if the read must go to the snapshot. */
 function readOf({ kind, value, addLocked }: Mutation): BufferedRead | undefined {
   switch (kind) {
     case 'put':

@@ -90,7 +90,7 @@ export class PessimisticTransaction extends BaseTransaction {
       throw error
     }
     const { txn, mutations } = this.#locks.transferToCommit() ?? { txn: this.txn, mutations: this.buffer.mutations() }
-    // A lock call that was still running may have failed, and nothing was written.
+    // Nothing to commit: an in-flight lock call failed, and nothing was written.
     if (mutations.length === 0) return undefined
     return new Committer(this.env, txn, mutations, this.options).commit(scope)
   }

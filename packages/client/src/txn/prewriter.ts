@@ -18,7 +18,7 @@ import { inParallel } from './parallel.ts'
 import type { TxnEnv } from './txn-env.ts'
 import { UndeterminedTracker } from './undetermined-tracker.ts'
 
-/** The optimizations to attempt that avoid waiting for the second phase. */
+/** Whether to attempt async commit and 1PC, which both avoid waiting for the second phase. */
 export interface FastCommitOptions {
   readonly asyncCommit: boolean
   readonly onePhase: boolean
@@ -28,8 +28,8 @@ export interface FastCommitOptions {
 
 export type Prewritten =
   /**
-   * All keys are locked. `wasOnePhase` is true if an earlier 1PC request got no response and may have committed
-   * everything.
+   * All keys are locked. `mayHaveOnePhaseCommitted` is true if an earlier 1PC request got no response and may have
+   * committed the transaction.
    */
   | { readonly type: 'locked'; readonly wasOnePhase: boolean }
   /** The transaction is committed, although its locks are still in place. */
@@ -58,7 +58,7 @@ export class Prewriter {
   #onePhase: boolean
   #minCommitTs: Timestamp
   #onePhaseCommitTs: Timestamp = 0n
-  /** True if a 1PC request got no response and its region then moved. */
+  /** True if a 1PC request got no response and its region route then became stale. */
   #wasOnePhase = false
   #didFallBack = false
   #lockedCount = 0
@@ -74,7 +74,8 @@ export class Prewriter {
     this.#asyncCommit = fastCommit.asyncCommit
     this.#onePhase = fastCommit.onePhase
     const seenTs = txn.forUpdateTs ?? txn.startTs
-    // Always above what the transaction has seen, and never 0: readers could not push such a lock.
+    // min_commit_ts must exceed every timestamp the transaction has read at. It must not be 0, because readers cannot
+    // push a min_commit_ts of 0.
     this.#minCommitTs = fastCommit.minCommitTs > seenTs ? fastCommit.minCommitTs : seenTs + 1n
   }
 
@@ -149,7 +150,8 @@ export class Prewriter {
           return 'moved'
         }
         const failure = response.errors[0]?.abort ? extractKeyError(response.errors[0], this.#txn.startTs) : undefined
-        // The store rejected the request without reading its keys, which says nothing about an earlier attempt.
+        // The store rejected the request without reading its keys, so this response does not settle the outcome of an
+        // earlier attempt.
         if (failure instanceof KeyRejectedError || failure instanceof SnapshotTooOldError) throw failure
         tracker.onResponse()
         for (const index of batch.indexes) this.#uncertain.delete(index)

@@ -4,7 +4,10 @@ import { encodeBytes } from '@stratakv/wasm'
 const groupBytes = 8
 const fullMarker = 0xff
 
-/** Encodes a range of transactional keys, because the boundaries of regions are encoded too. An empty bound means no limit. */
+/**
+ * Converts a range of transactional keys to memcomparable encoding, so that it can be compared with region boundaries.
+ * An empty bound is unbounded.
+ */
 export function boundaryRange({ start, end }: KeyRange): KeyRange {
   return {
     start: start.length === 0 ? emptyBytes : encodeBytes(start),
@@ -16,9 +19,9 @@ export function boundaryRange({ start, end }: KeyRange): KeyRange {
  * Returns the unencoded range of transactional keys that both `range` and the region cover, or `undefined` if there are
  * none.
  *
- * Boundaries are never decoded: they can be arbitrary bytes, because regions are also split at raw keys. The result
- * starts at the first transactional key that is not below the boundary, and has an empty end where the region's own end
- * suffices.
+ * Region boundaries are never decoded: they can be arbitrary bytes, because regions are also split at raw keys. The
+ * result starts at the smallest transactional key whose encoding is at or above the start boundary. Its end is empty if
+ * an explicit end would extend beyond the region.
  *
  * @param range an encoded range
  */
@@ -33,7 +36,10 @@ export function keysWithin(region: Region, range: KeyRange): KeyRange | undefine
   return { start, end: region.endKey.length > 0 && !isAtMost(encodeBytes(end), region.endKey) ? emptyBytes : end }
 }
 
-/** The smallest transactional key whose encoding is not below `boundary`. There always is one. Returns a new array. */
+/**
+ * Returns the smallest transactional key whose memcomparable encoding is at or above `boundary`, as a new array. Such a
+ * key always exists.
+ */
 export function firstKeyFrom(boundary: Uint8Array): Uint8Array {
   checkArgument('boundary', boundary, is.bytes)
   const key: number[] = []
@@ -48,7 +54,7 @@ export function firstKeyFrom(boundary: Uint8Array): Uint8Array {
     let length = group.length
     while (length > 0 && group[length - 1] === 0) length--
     if (marker !== undefined) {
-      // The marker grows with the length of the key's last part, so a greater marker needs a longer part.
+      // The marker encodes the length of the key's last group, so a greater marker requires a longer last group.
       length = Math.max(length, marker - (fullMarker - groupBytes))
       const isSame = marker === fullMarker - groupBytes + length
       const hasMore = at + groupBytes + 1 < boundary.length

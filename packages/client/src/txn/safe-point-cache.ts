@@ -25,7 +25,8 @@ export class SafePointCache {
   }
 
   /**
-   * Call this after the read, so that the check covers what was read.
+   * Checks `readTs` against the safe point. Call it after the read, so that it also detects GC that ran during the
+   * read.
    * @throws SnapshotTooOldError, BackoffExhaustedError, CallAbortedError
    */
   check(scope: CallScope, readTs: Timestamp): MaybePromise<void> {
@@ -45,8 +46,9 @@ export class SafePointCache {
   async #refresh(): Promise<void> {
     const { placementDriver, clock } = this.#deps
     const requestedAt = clock.now()
-    // Advancing to 0 just reads the transaction safe point. Clients follow that one, because it advances before the GC
-    // safe point, which stores act on. Older GC implementations advance only the latter.
+    // Advancing to 0 only reads the transaction safe point. Clients must obey it, because it advances ahead of the GC
+    // safe point that stores act on. The GC safe point is read as well, because older GC implementations advance only
+    // that.
     const safePoints = await Promise.all([placementDriver.advanceTxnSafePoint(0n), placementDriver.gcSafePoint()])
     for (const safePoint of safePoints) if (safePoint > this.#safePoint) this.#safePoint = safePoint
     this.#freshUntil = requestedAt + maxSafePointAgeMs

@@ -62,7 +62,7 @@ export class SnapshotReads {
     }
   }
 
-  /** Values by the `keyName` of their keys. Missing keys are omitted. */
+  /** Returns the values, keyed by `keyToString(key)`. Missing keys are omitted. */
   async batchGet(scope: CallScope, keys: readonly Uint8Array[]): Promise<Map<string, Uint8Array>> {
     const found = new Map<string, Uint8Array>()
     await this.#readInto(scope, keys, found)
@@ -88,8 +88,8 @@ export class SnapshotReads {
   }
 
   /**
-   * Handles the locks that a read encountered, so that the next attempt can bypass them or their transactions have had
-   * time to finish.
+   * Handles the locks that a read encountered before it is retried: records the locks that the retry can bypass, and
+   * backs off if a lock still blocks the read.
    */
   async resolveReadLocks(scope: CallScope, locks: readonly kvrpcpb.LockInfo[]): Promise<void> {
     const { locks: resolver, background } = this.#env

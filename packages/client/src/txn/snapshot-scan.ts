@@ -21,7 +21,7 @@ export interface TxnScanOptions extends TxnCallOptions {
   readonly pageSize?: number | undefined
 }
 
-/** client-go's default. */
+/** Default number of pairs per scan request, as in client-go. */
 export const defaultScanPageSize = 256
 
 export const validScanOptions = is.options<TxnScanOptions>({
@@ -35,7 +35,10 @@ const scanKind = { name: 'txn_scan', isWrite: false }
 
 type DirectedScanOptions = TxnScanOptions & { readonly reverse: boolean }
 
-/** Yields all pairs, as caller-owned bytes. Each page is a separate call with its own backoff budget. */
+/**
+ * Scans `range` and yields its pairs, as copies that the caller owns. Each page is a separate call with its own backoff
+ * budget.
+ */
 export async function* scanPairs(
   env: TxnEnv,
   reads: SnapshotReads,

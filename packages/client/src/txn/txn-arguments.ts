@@ -5,7 +5,7 @@ import type { LockResolverOptions } from './lock-resolver.ts'
 import type { ResolveLocksOptions } from './lock-sweep.ts'
 import type { RunOptions, SnapshotAtOptions, TxnClientOptions } from './txn-client.ts'
 
-/** The body of a generator would never run, and the empty transaction would commit. */
+/** Rejects generator functions: their body would never run, and an empty transaction would be committed. */
 export const validWork = is.satisfying(
   'a function that is not a generator',
   (value) => typeof value === 'function' && !Object.prototype.toString.call(value).includes('Generator'),

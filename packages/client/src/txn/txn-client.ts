@@ -65,8 +65,8 @@ export interface SnapshotAtOptions extends SnapshotOptions, TxnCallOptions {
   readonly at?: Timestamp
   /**
    * Makes a stale read, as of this many milliseconds ago. Unless `readFrom` is `leader`, followers serve the reads
-   * without contacting the leader, even if they have lost contact with it. If a follower's safe timestamp has not
-   * reached the read timestamp, the read falls back to the leader; by default, it lags by 5 to 10 seconds. Cannot be
+   * without contacting the leader, even if they have lost contact with it. If a follower's safe timestamp, which by
+   * default lags by 5 to 10 seconds, has not reached the read timestamp, the read falls back to the leader. Cannot be
    * combined with `at`.
    */
   readonly ageMs?: number
@@ -125,7 +125,10 @@ export class TxnClient {
     return this.#env.call(timestampKind, signal, (scope) => freshTimestamp(this.#env, scope))
   }
 
-  /** @throws the errors of `timestamp`. If `at` is below the safe point, only the reads fail */
+  /**
+   * See `TikvClient.snapshot`. An `at` below the safe point does not fail here, only in the reads. @throws the errors
+   * of `timestamp`
+   */
   async snapshot({ at, ageMs, signal, ...options }: SnapshotAtOptions = {}): Promise<Snapshot> {
     if (at !== undefined && ageMs !== undefined) {
       throw new InvalidArgumentError('options.ageMs', 'cannot be combined with options.at')

@@ -15,7 +15,7 @@ export interface TxnCallOptions {
 
 export const validCallOptions = is.options<TxnCallOptions>({ signal: is.abortSignal })
 
-/** What the transactions and snapshots of one client share. */
+/** The dependencies and caches shared by all transactions and snapshots of one client. */
 export interface TxnEnv {
   readonly regions: RegionRequests
   readonly placementDriver: PlacementDriver
@@ -32,6 +32,9 @@ export interface TxnEnv {
   call<T>(kind: CallKind, signal: AbortSignal | undefined, body: (scope: CallScope) => MaybePromise<T>): Promise<T>
   /** Opens a scope for background work. It has the backoff budget of one call, and no span. */
   openScope(signal: AbortSignal | undefined): CallScope
-  /** Called when a key of a committed transaction can never be committed, because its lock was lost. Nothing in this client causes that. */
+  /**
+   * Called when a secondary key of a committed transaction cannot be committed because its lock is gone. This indicates
+   * a bug; the client itself never removes such a lock.
+   */
   onLostSecondary(error: StrataError): void
 }

@@ -7,7 +7,7 @@ export type FinalTxnStatus =
   | { readonly type: 'committed'; readonly commitTs: Timestamp }
   | { readonly type: 'rolled-back' }
 
-/** What is known about the transaction that holds a lock. */
+/** The status of the transaction that holds a lock. */
 export type TxnStatus =
   | FinalTxnStatus
   /** The pessimistic lock is no longer valid, but its transaction may still be running. */

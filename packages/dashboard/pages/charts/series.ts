@@ -1,6 +1,6 @@
 import type { StoreHistory } from '../data/store-histories.ts'
 
-/** One value per time of its {@link SeriesSet}. `null` means no data. */
+/** A named series with one value for each timestamp of its {@link SeriesSet}. `null` means no data. */
 export interface Series {
   readonly name: string
   readonly values: readonly (number | null)[]
@@ -21,7 +21,7 @@ export interface Peak {
   readonly value: number
 }
 
-/** More series than this are hard to distinguish in one chart. */
+/** Maximum number of command types in one chart. More would be hard to tell apart. */
 const maxCommandTypes = 5
 
 /** Returns the most frequent command types, such as `kv_get`. */
@@ -127,8 +127,8 @@ export function peakOf({ times, series }: SeriesSet): Peak | undefined {
 }
 
 /**
- * Returns the store with the highest value at `timeMs` among the metrics with the given name prefix. Its profile best
- * explains a peak.
+ * Returns the store with the highest value at `timeMs` among the metrics whose names start with `metric`. Charts link a
+ * peak to that store's profile.
  */
 export function storeAt(histories: readonly StoreHistory[], metric: string, timeMs: number): number | undefined {
   let found: { readonly storeId: number; readonly value: number } | undefined

@@ -10,7 +10,7 @@ interface TimeSeriesChartProps {
   readonly set: SeriesSet
   /** Formats a value with its unit. */
   readonly format: (value: number) => string
-  /** Returns the store whose profile best explains a point in time. If omitted, there are no profile links. */
+  /** Returns the store whose profile to link for a point in time. If omitted, there are no profile links. */
   readonly storeAt?: (timeMs: number) => number | undefined
   /** Shown when there are no series. */
   readonly empty: string
@@ -96,7 +96,7 @@ interface PlotProps extends Pick<TimeSeriesChartProps, 'set' | 'format'> {
 function Plot({ label, set, format, setCursor, profileAt }: PlotProps) {
   const container = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot>()
-  /** The plot outlives a render, so it must call the callbacks of the latest one. */
+  /** Holds the callbacks of the latest render, because the uPlot instance outlives a render. */
   const latest = useRef({ format, profileAt })
   latest.current = { format, profileAt }
   const names = set.series.map(({ name }) => name).join()
@@ -138,7 +138,10 @@ interface PlotEvents {
   readonly onSelectRange: (fromMs: number, toMs: number) => void
 }
 
-/** Colors come from the style sheet: the axes use the container's, and the series use the legend's. */
+/**
+ * Builds the uPlot options. Colors come from the style sheet: the axes use the container's colors, and the series use
+ * the legend's.
+ */
 function optionsOf(element: HTMLElement, seriesCount: number, events: PlotEvents): uPlot.Options {
   const text = () => getComputedStyle(element).color
   const grid = { stroke: () => getComputedStyle(element).borderTopColor, width: 1 }
@@ -200,7 +203,7 @@ function dataOf({ times, series }: SeriesSet): uPlot.AlignedData {
   return [times.map((time) => time / 1000), ...series.map(({ values }) => [...values])]
 }
 
-/** Returns the index of the last value. The latest interval is usually still incomplete. */
+/** Returns the index of the last non-null value. The latest interval usually has no value yet. */
 function lastIndex(values: readonly (number | null)[]): number {
   return values.findLastIndex((value) => value !== null)
 }

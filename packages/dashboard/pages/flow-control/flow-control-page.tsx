@@ -78,7 +78,10 @@ interface StoreFlow {
   readonly storeId: number
 }
 
-/** @param at when `flow` was received, in Unix milliseconds */
+/**
+ * Charts of one store's write limit and compaction backlog. @param receivedAtMs when `flow` was received, in Unix
+ * milliseconds
+ */
 function FlowCharts({ flow, storeId, at }: StoreFlow & { readonly at: number }) {
   const { times, bytesPerSecond, pendingBytes, level0Files } = useMemo(() => toFlowSeries(flow, at), [flow, at])
   if (times.length < 2) return null

@@ -27,11 +27,14 @@ export interface Flow extends FlowLimits {
   /** `null` if flow control is disabled. */
   readonly policy: string | null
   readonly backlogs: readonly FlowBacklog[]
-  /** Oldest first. */
+  /** Flow control events, oldest first. */
   readonly steps: readonly FlowStep[]
 }
 
-/** Values at the time of each step and now. Each value holds until the next. */
+/**
+ * Step series with one point per flow control event and a final point for the current time. Each value holds until the
+ * next point.
+ */
 export interface FlowSeries {
   /** Unix seconds, ascending. */
   readonly times: readonly number[]
@@ -41,13 +44,13 @@ export interface FlowSeries {
   readonly level0Files: readonly number[]
 }
 
-/** Converts the steps to series that extend to `nowMs` (Unix milliseconds). */
+/** Converts the flow control events to series that extend to `nowMs` (Unix milliseconds). */
 export function toFlowSeries(flow: Flow, nowMs: number): FlowSeries {
   const points = [
     ...flow.steps.map((step) => ({ ...step, seconds: Date.parse(step.time) / 1000 })),
     { ...flow, seconds: nowMs / 1000 },
   ]
-  // If several steps share a millisecond, keep only the last.
+  // If several events share a millisecond, keep only the last.
   const lasting = points.filter(
     ({ seconds }, index) => (points[index + 1]?.seconds ?? Number.POSITIVE_INFINITY) > seconds,
   )

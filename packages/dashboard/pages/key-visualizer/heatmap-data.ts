@@ -3,14 +3,14 @@ import { type Polled, readJson } from '../data/polled.ts'
 import { type HeatmapModel, type HeatmapResponse, toHeatmapModel } from './heatmap-model.ts'
 import { type HeatmapView, heatmapPath } from './heatmap-view.ts'
 
-/** A new column is added once per minute. */
+/** Poll interval. PD adds a heatmap column once per minute. */
 const pollIntervalMs = 30_000
 
 /** Polls the heatmap for a view. The previous heatmap stays visible while the next one loads. */
 export function useHeatmap(view: HeatmapView): Polled<HeatmapModel> {
   const [polled, setPolled] = useState<Polled<HeatmapModel>>({ value: undefined, at: undefined, error: undefined })
   const { span, time, startKey, endKey, type } = view
-  // `view` is a new object on every render; the dependency list has the parts that matter.
+  // `view` is a new object on every render, so the dependency list names the fields that affect the request.
   useEffect(() => {
     const end = new AbortController()
     const poll = async () => {

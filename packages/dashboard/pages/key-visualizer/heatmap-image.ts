@@ -33,7 +33,7 @@ export type PaletteName = keyof typeof palettes
 
 /** Color 0 is transparent and means no data. Color 1 means no traffic. */
 const maxColorIndex = 255
-/** The logarithmic scale spans this many doublings. Traffic below 1/4096 of the peak gets the darkest shade. */
+/** Range of the logarithmic scale, in powers of two. Traffic below 1/4096 of the peak gets the darkest shade. */
 const doublingCount = 12
 
 /** Returns a palette's colors as little-endian RGBA pixels. Browsers only run on little-endian machines. */
@@ -51,9 +51,9 @@ export function paletteColors(name: PaletteName): Uint32Array {
   })
 }
 
-/** Level of no traffic, below all others except {@link unknown}. */
+/** Sentinel level for a cell without traffic. It is below all other levels except {@link noDataLevel}. */
 const none = -1e9
-/** Level of a time without data. */
+/** Sentinel level for a cell without data. */
 const unknown = Number.NEGATIVE_INFINITY
 
 /** Returns a rate's position on the logarithmic scale: log2 of its ratio to the peak rate, so at most 0. */

@@ -16,7 +16,11 @@ export interface HeatmapRect {
 
 type Axes = Pick<HeatmapModel, 'times' | 'keys'>
 
-/** The cell at a point. @param x from 0 at the left to 1 @param y from 0 at the top to 1 */
+/**
+ * Returns the cell at a point.
+ * @param x from 0 (left) to 1 (right)
+ * @param y from 0 (top) to 1 (bottom)
+ */
 export function cellAt({ times, keys }: Axes, x: number, y: number): HeatmapCell {
   const [start, end] = [times[0]!, times.at(-1)!]
   const rowCount = keys.length - 1
@@ -39,7 +43,7 @@ export function rectOf({ times, keys }: Axes, selection: HeatmapSelection): Heat
   }
 }
 
-/** The times and keys of a selection. */
+/** Returns the time range and key range of a selection. */
 export function rangeOf({ times, keys }: Axes, selection: HeatmapSelection) {
   const { firstColumn, endColumn, firstRow, endRow } = edges(selection)
   return { fromMs: times[firstColumn]!, toMs: times[endColumn]!, startKey: keys[firstRow]!, endKey: keys[endRow]! }

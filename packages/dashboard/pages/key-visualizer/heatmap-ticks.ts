@@ -2,7 +2,7 @@ import { formatBoundary, keyGroups } from './region-key.ts'
 
 /** An axis label of the heatmap. */
 export interface Tick {
-  /** From 0, at the first key or time, to 1. */
+  /** Position on the axis, from 0 (first key or time) to 1. */
   readonly at: number
   readonly text: string
 }

@@ -37,7 +37,7 @@ export interface HeatmapView {
   readonly palette: PaletteName
   /** From 0 to `maxBrightness`. */
   readonly brightness: number
-  /** Splits keys into segments by which rows are grouped. Empty disables grouping. */
+  /** Separator that splits keys into segments, which are used to group the rows. Empty disables grouping. */
   readonly separator: string
   /** The selected cell: a time in its column (Unix milliseconds) and a key in its row (hex). */
   readonly cell: { readonly timeMs: number; readonly key: string } | undefined

@@ -1,6 +1,6 @@
 import { bucketAt, type HeatmapModel } from './heatmap-model.ts'
 
-/** Maximum number of points. More would exceed the pixel resolution. */
+/** Maximum number of histogram points, which is about the pixel resolution. */
 const maxPointCount = 400
 
 /** Returns the row totals from top to bottom. A point that covers several rows takes their maximum. */

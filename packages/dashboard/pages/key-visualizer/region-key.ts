@@ -19,8 +19,8 @@ export function regionKey(hex: string): RegionKey {
   const stored = Uint8Array.from(hex.match(/../g) ?? [], (digits) => Number.parseInt(digits, 16))
   const decoded = decodeGroups(stored)
   const key = decoded ?? stored
-  // An API V1 user key may start with the same letter, but is not followed by a zero byte as keyspace IDs below 65,536
-  // are.
+  // An API V1 user key may also start with `r` or `x`. To tell them apart, also require the zero high byte of a
+  // keyspace ID below 65,536.
   const isV2 = decoded !== undefined && key.length >= 4 && (key[0] === 0x72 || key[0] === 0x78) && key[1] === 0
   if (!isV2) return { keyspace: undefined, mode: undefined, text: formatKey(key) }
   return { keyspace: (key[2]! << 8) | key[3]!, mode: key[0] === 0x72 ? 'raw' : 'txn', text: formatKey(key.subarray(4)) }
@@ -34,8 +34,8 @@ export function formatBoundary(hex: string, isEnd = false): string {
 }
 
 /**
- * Returns `undefined` if the bytes are not encoded. The end of a long key may be missing, because the heatmap truncates
- * keys.
+ * Decodes a memcomparable key. Returns `undefined` if the bytes are not in that format. The final group of a long key
+ * may be missing, because the heatmap truncates keys.
  */
 function decodeGroups(stored: Uint8Array): Uint8Array | undefined {
   if (stored.length === 0 || stored.length % groupBytes !== 0) return undefined

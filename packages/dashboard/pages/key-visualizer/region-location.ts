@@ -20,7 +20,7 @@ export function useRegionLocations(keys: readonly string[]): ReadonlyMap<string,
     const end = new AbortController()
     const find = async (key: string) => {
       const query = `format=hex&limit=1&key=${key}`
-      // On failure the table just has no link; the heatmap shows the error.
+      // Ignore failures: the table omits the link, and the heatmap panel shows the error.
       const response = await readJson<RegionList>(`pd/regions/key?${query}`, end.signal).catch(() => undefined)
       const region = response?.regions?.[0]
       return region && ([key, { regionId: region.id, storeId: region.leader?.store_id }] as const)

@@ -83,14 +83,14 @@ export function SelectedCell({ model, view }: SelectedCellProps) {
 function useRates(view: HeatmapView): readonly number[] | undefined {
   const [rates, setRates] = useState<readonly number[]>()
   const path = heatmapPath(view, 0)
-  // `view` is a new object on every render; `path` captures the parts that matter.
+  // `view` is a new object on every render, so depend on `path`, which encodes the relevant fields.
   useEffect(() => {
     const end = new AbortController()
     setRates(undefined)
     const requests = types.map((type) => readJson<HeatmapResponse>(heatmapPath({ ...view, type }, 0), end.signal))
     Promise.all(requests).then(
       (responses) => setRates(responses.map((response) => meanRate(toHeatmapModel(response)))),
-      // The heatmap retries and shows the error.
+      // Ignore failures: the heatmap panel retries and shows the error.
       () => {},
     )
     return () => end.abort()

@@ -50,7 +50,7 @@ export type DataPath = { readonly path: string } | { readonly error: string }
 
 const pageSize = 50
 
-/** The path of the list of keys. */
+/** Returns the request path for the key list. */
 export function listPath({ mode, keyspace, prefix, from, to }: KeysView): DataPath {
   return orError(() => {
     const prefixBytes = fromEscapedText(prefix)

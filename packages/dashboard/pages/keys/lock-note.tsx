@@ -12,7 +12,7 @@ const purposes: Readonly<Record<string, string>> = {
   lock: 'without a write',
 }
 
-/** Shows which transaction has locked a key, and why. */
+/** Shows which transaction has locked a key, and the lock type. */
 export function LockNote({ lock: { kind, start_ts, primary } }: LockNoteProps) {
   return (
     <p class="failure">

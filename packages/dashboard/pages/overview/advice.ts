@@ -6,7 +6,10 @@ import type { StoredProfile } from '../profiles/stored-profile.ts'
 
 /** A health finding for the operator, with a recommended action. */
 export interface Advice {
-  /** `danger`: clients or data are affected. `warning`: they will be. `note`: temporary or intentional. */
+  /**
+   * `danger`: clients or data are already affected. `warning`: they may be affected soon. `note`: a temporary or
+   * intentional state.
+   */
   readonly severity: 'danger' | 'warning' | 'note'
   /** Describes the finding. */
   readonly message: string
@@ -18,14 +21,17 @@ export interface Advice {
   readonly link?: { readonly to: string; readonly title: string }
 }
 
-/** Greater clock skew makes logs hard to correlate across nodes and distorts key expiry. */
+/** Maximum tolerated clock skew between stores. More makes logs hard to correlate and distorts key expiry. */
 const maxClockSkewMs = 500
-/** Below this free-space ratio, the remaining stores have too little headroom to absorb a lost store. */
+/**
+ * Free-space ratio that triggers a warning. Below it, there is too little headroom to take over the replicas of a lost
+ * store.
+ */
 const lowSpaceRatio = 0.2
 const criticalSpaceRatio = 0.05
-/** An event loop delay above this is noticeable to clients. */
+/** Event loop delay that triggers a warning, because clients begin to notice it. */
 const maxLoopDelayMs = 100
-/** Brief throttling is normal, so only longer periods are reported. */
+/** Minimum duration of write throttling that is reported. Brief throttling is normal. */
 const minThrottledMs = 2 * 60_000
 
 /** A store's response to `GET /profiles`, newest first. */
@@ -88,7 +94,13 @@ function storeAdvice({ stores }: ClusterStatus): Advice[] {
     if (state === 'Offline') {
       const message = `Store ${id} is being removed. ${pluralize(store.region_count, 'region')} still have a replica there.`
       return [
-        { severity: 'note', message, help: 'Keep it running until it has none.', tool: 'stratakv pd status', link },
+        {
+          severity: 'note',
+          message,
+          help: 'Keep it running until all of its replicas have been moved.',
+          tool: 'stratakv pd status',
+          link,
+        },
       ]
     }
     const found: Advice[] = []
@@ -139,7 +151,7 @@ function metricAdvice(storeId: number, report: HistoryReport): Advice[] {
     found.push({
       severity: freeRatio < criticalSpaceRatio ? 'danger' : 'warning',
       message: `Store ${storeId} has ${Math.floor(freeRatio * 100)}% disk space left. Writes are rejected once it reaches the reserved space.`,
-      help: 'Free up disk space, or add a store and data is rebalanced automatically.',
+      help: 'Free up disk space, or add a store; data is then rebalanced automatically.',
       tool: 'storage.reserve-space',
       link,
     })
@@ -234,7 +246,7 @@ function versionAdvice(histories: readonly StoreHistory[]): Advice[] {
   return [{ severity: 'note', message: `Stores run different versions: ${versions.join('; ')}.`, help }]
 }
 
-/** Only the latest profile counts: earlier failures are visible in the profile list and need no action. */
+/** Checks only the latest profile. Earlier failures are visible in the profile list and need no action. */
 function profileAdvice(storeId: number, latest: StoredProfile | undefined): Advice[] {
   if (latest === undefined || latest.state === 'finished') return []
   const reason = latest.reason === undefined ? '' : `: ${latest.reason}`

@@ -26,7 +26,7 @@ function Overview() {
   const cluster = useCluster()
   const storeIds = cluster.value?.stores.map(({ id }) => id) ?? []
   const recent = useStoreHistories(storeIds, adviceMs)
-  // Round to the hour, because changing the request would discard the current result.
+  // Round down to the hour to keep the request path stable, because a new path discards the current result.
   const since = Math.floor((Date.now() - adviceMs) / hourMs) * hourMs
   const profiles = useStoreResponses<ProfileList>(`profiles?kind=cpu&thread=main&from=${since}`, minuteMs)
   const shown = useStoreHistories(storeIds, spans[time.span].ms, time.fixed)
@@ -92,7 +92,7 @@ function AdviceLine({ severity, message, help, tool, link }: Advice) {
   )
 }
 
-/** Warns that totals exclude unreachable stores, even for times when those were running. */
+/** Warns that the totals exclude unreachable stores, including their data from before they became unreachable. */
 function MissingStores({ histories }: { readonly histories: readonly StoreHistory[] }) {
   const unreachable = histories.filter(({ error }) => error !== undefined).map(({ storeId }) => storeId)
   if (unreachable.length === 0) return null

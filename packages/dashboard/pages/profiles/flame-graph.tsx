@@ -170,5 +170,5 @@ function classOf({ kind, total, totalBefore, isNoise }: FlameNode): string {
   return isNoise ? 'flame-noise' : total > totalBefore ? 'flame-more' : 'flame-less'
 }
 
-/** Narrower boxes have no label, because it would be clipped. */
+/** Minimum width of a box with a label, as a fraction of the graph. In narrower boxes the label would be clipped. */
 const minTextWidth = 0.02

@@ -1,9 +1,9 @@
 import type { Change, StackNode } from '@stratakv/profiler/stacks'
 
-/** A node with or without a comparison. */
+/** A call tree node. The `ProfileDelta` fields are present only when two profiles are compared. */
 export type FlameNode = StackNode & Partial<Change>
 
-/** A function call as a box of the flame graph. Callers are above what they call. */
+/** One box of the flame graph, which represents a function call. Callers are drawn above their callees. */
 export interface FlameBox {
   /** Identifies the call path from the root. Stable across reloads. */
   readonly id: string
@@ -17,7 +17,7 @@ export interface FlameBox {
   readonly caller: number | undefined
 }
 
-/** Narrower boxes would be invisible. */
+/** Minimum width of a box, as a fraction of the graph. Narrower boxes are omitted. */
 const minWidth = 0.001
 
 /** ID of the root box. */
@@ -73,7 +73,7 @@ function idOf(callerId: string, key: string): string {
 /** Keyboard navigation directions. */
 export type FlameStep = 'caller' | 'callee' | 'previous' | 'next' | 'first'
 
-/** Returns the index of the box that a step leads to, or `at` if there is none. */
+/** Returns the index of the box next to box `at` in the given direction, or `at` if there is none. */
 export function steppedTo(boxes: readonly FlameBox[], at: number, step: FlameStep): number {
   const { depth, caller } = boxes[at]!
   if (step === 'first') return 0

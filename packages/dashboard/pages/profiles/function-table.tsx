@@ -46,7 +46,7 @@ export function FunctionTable({ report, kind, search }: FunctionTableProps) {
   const sorted = columns.find(({ title }) => title === sortTitle) ?? columns[0]!
   const rows = useMemo(() => {
     const found = report.functions.filter((row) => search === '' || matchesSearch(row, search))
-    // Sort noise last, so that real changes come first.
+    // Sort statistically insignificant changes last.
     const weight = (row: FunctionTotal) => (sorted.isNoise?.(row) ? Number.NEGATIVE_INFINITY : sorted.value(row))
     return found.toSorted((left, right) => weight(right) - weight(left) || sorted.value(right) - sorted.value(left))
   }, [report, search, sorted])

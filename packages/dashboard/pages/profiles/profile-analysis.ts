@@ -60,7 +60,7 @@ export async function analyzeProfiles({ kind, stores, before }: AnalysisRequest)
   }
 }
 
-/** Nodes with a smaller fraction of the profile are pruned. They would be invisible even at 10x zoom. */
+/** Minimum fraction of the profile for a node to be kept. Smaller nodes would be invisible even at 10x zoom. */
 const minFraction = 0.0001
 
 /** Removes the smallest nodes. Multi-hour profiles have so many that transferring them would block the page. */

@@ -9,7 +9,7 @@ interface ProfileControlsProps {
   readonly threads: readonly string[]
 }
 
-/** Controls for what the page shows. Each one is a URL parameter. */
+/** Controls for what the page shows. Each control maps to a URL parameter. */
 export function ProfileControls({ view, selected, storeIds, threads }: ProfileControlsProps) {
   const { kind, storeId, thread, compareWith, baseline, time } = view
   const stores = storeIds.map((id) => [`${id}`, `store ${id}`] as const)

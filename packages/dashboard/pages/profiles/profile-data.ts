@@ -66,13 +66,13 @@ export function useMainThreadProfiles(
 export interface FoundProfiles {
   /** The files of each store that has any. */
   readonly stores: readonly (readonly Uint8Array[])[]
-  /** Names of all threads that have profiles in this time. */
+  /** Names of all threads that have profiles in the time range. */
   readonly threads: readonly string[]
   /** Messages about missing data. */
   readonly problems: readonly string[]
 }
 
-/** An hourly aggregate can start this long before the requested time. */
+/** Duration of an hourly aggregate, which can start up to this long before the requested range. */
 const hourMs = 3_600_000
 
 /** Fetches the selected profiles, with one request per store for the files. @throws the abort reason of `signal` */

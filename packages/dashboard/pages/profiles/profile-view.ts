@@ -62,7 +62,7 @@ export interface ProfileView {
   readonly zoom: string | undefined
 }
 
-/** The time span shown when none is selected. */
+/** Time span shown when none is selected. */
 const newestMs = 10 * minuteMs
 
 /** Reads the view from the URL parameters, ignoring invalid values. */
@@ -104,7 +104,7 @@ export function encodeBaseline({ fromMs, toMs, storeId }: ProfileSelection): str
   return [fromMs, toMs, ...(storeId === undefined ? [] : [storeId])].join('-')
 }
 
-/** The profiles that a view shows. */
+/** Returns the selection of profiles that a view shows. */
 export function selectedProfiles({ time, storeId }: ProfileView, nowMs: number): ProfileSelection {
   const toMs = Math.ceil(nowMs / minuteMs) * minuteMs
   return { ...(time ?? { fromMs: toMs - newestMs, toMs }), storeId }
@@ -144,8 +144,8 @@ export function shownRange({ span, time }: Pick<ProfileView, 'span' | 'time'>, n
 }
 
 /**
- * Crops a range to the part that has data, so that a new cluster's first minutes are not a sliver at the edge of a
- * whole day.
+ * Crops a range to the part that has data, so that the first minutes of a new cluster fill the chart instead of a small
+ * part of a one-day axis.
  *
  * @param firstMs the earliest time that must be visible
  */

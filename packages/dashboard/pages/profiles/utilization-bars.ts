@@ -29,7 +29,7 @@ export function utilizationBars(entries: readonly StoredProfile[], { fromMs, toM
   const widthMs = Math.max(1, Math.ceil((toMs - fromMs) / maxBars / intervalMs)) * intervalMs
   const bars = new Map<number, StoredProfile[]>()
   for (const entry of entries) {
-    // An hourly aggregate is only needed where its individual profiles have been removed.
+    // Show an hourly aggregate only if the per-interval profiles of that hour have been removed.
     const isHidden =
       entry.durationMs === 60 * minuteMs &&
       entries.some(({ unixMs, durationMs }) => durationMs < entry.durationMs && isIn(unixMs, entry))

@@ -128,7 +128,10 @@ function UtilizationRow({ storeId, times, error, range, selected }: UtilizationR
   )
 }
 
-/** Selects the profiles of a store and time range, and resets the zoom, which belonged to other profiles. */
+/**
+ * Returns the URL change that selects a store and time range. It also resets the flame graph zoom, which applied to the
+ * previous selection.
+ */
 function selectTime(storeId: number, { fromMs, toMs }: TimeRange): UrlChange {
   return { node: storeId, from: fromMs, to: toMs, zoom: undefined }
 }

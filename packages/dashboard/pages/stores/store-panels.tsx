@@ -28,7 +28,7 @@ interface RegionList {
     | null
 }
 
-/** More rows would be slow to render and too many to read. */
+/** Maximum number of regions in the table. */
 const maxRegions = 200
 
 /** The detail view of one store. */

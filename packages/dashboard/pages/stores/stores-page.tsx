@@ -18,7 +18,7 @@ interface ReplicationConfig {
   readonly 'location-labels'?: string
 }
 
-/** Further operators are only counted. */
+/** Maximum number of operators in the table. The rest are shown as a count. */
 const maxOperators = 50
 
 function Stores() {

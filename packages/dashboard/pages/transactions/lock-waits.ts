@@ -29,8 +29,8 @@ export function blockersOf(waits: readonly RunningWaitReport[]): readonly Blocke
 }
 
 /**
- * Follows the wait-for edges to a transaction that is not waiting. For a cycle, which is transient, returns its oldest
- * transaction.
+ * Follows the wait-for edges to a transaction that is not waiting. If the edges form a cycle (a deadlock that has not
+ * been broken yet), returns the oldest transaction in the cycle.
  */
 function rootBlockerOf(start: string, waitsFor: ReadonlyMap<string, string>): string {
   const seen = new Set<string>()

@@ -13,7 +13,7 @@ import { LockedKey } from './locked-key.tsx'
 
 type AllLocks = Polled<readonly StoreResponse<LocksReport>[]>
 
-/** More rows would be slow to render and too many to read. */
+/** Maximum number of rows per table. */
 const maxShownCount = 200
 
 export const transactionsPage: Page = { name: 'transactions', title: 'Transactions', Content: Transactions }

@@ -13,7 +13,7 @@ interface TableProps<Row> {
   readonly columns: readonly Column<Row>[]
   readonly rows: readonly Row[]
   readonly keyOf: (row: Row) => string | number
-  /** Shown instead of a table without rows. */
+  /** Text shown instead of the table if there are no rows. */
   readonly empty: string
 }
 

@@ -1,7 +1,8 @@
-//! The class that Node sees. Everything here runs on the JavaScript thread, except the call that wakes the event loop.
+//! The N-API class exported to Node. Everything here runs on the JavaScript thread, except the call that wakes the
+//! event loop.
 //!
 //! JavaScript keeps a table of promises. A call receives the index of its promise (its slot) and returns immediately.
-//! When calls complete, the event loop is woken once for all of them, and JavaScript reads the outcomes with
+//! When calls complete, the event loop is woken once for all of them, and JavaScript reads the completions with
 //! [`NativeDisk::drain`].
 
 use std::cell::{Cell, RefCell};
@@ -15,33 +16,33 @@ use napi::bindgen_prelude::{JsValue, Unknown};
 use napi::{Env, Error, Result, Status, check_status, sys};
 use napi_derive::napi;
 
-use crate::completions::{Answer, Completion, Completions};
-use crate::failure::{Failure, Step};
+use crate::completions::{Completion, Completions, Output};
+use crate::failure::{Failure, Operation};
 use crate::open_file::{HAS_DIRECT, Mode, OpenFile, SyncKind, sync_directory};
 use crate::pool::Pool;
 use crate::spans::{Span, SpanCursor};
 #[cfg(target_os = "linux")]
 use crate::uring::{Request, Ring};
 
-/// Must be increased here and in native-binding.ts with each change of the functions that JavaScript calls.
+/// Version of the JavaScript-facing interface. Increment it here and in native-binding.ts on every change.
 #[napi]
-pub const INTERFACE_VERSION: u32 = 1;
+pub const INTERFACE_VERSION: u32 = 2;
 
 /// Maximum number of calls in flight. JavaScript rejects further ones, so this also bounds all queues of this library.
-const PENDING_COUNT_MAX: u32 = 16_384;
+const MAX_PENDING_CALLS: u32 = 16_384;
 
 /// Writes up to this size are copied on submission, which costs no more than pinning their buffers. Larger writes use
 /// JavaScript's buffers directly.
-const COPIED_BYTES_MAX: usize = 16 * 1024;
+const MAX_COPIED_BYTES: usize = 16 * 1024;
 
-/// Array elements per outcome in `drain`: the slot, a failure flag (0 or 1), and the result.
-const OUTCOME_NUMBERS: usize = 3;
+/// Array elements per completion in `drain`: the slot, a failure flag (0 or 1), and the result.
+const FIELDS_PER_COMPLETION: usize = 3;
 
 #[napi(object)]
 pub struct FailureReport {
-    /// The step that failed, as named in the errors of the FileSystem interface.
+    /// The operation that failed, as named in the errors of the FileSystem interface.
     pub operation: String,
-    /// The system's name of the error, or `PANIC`.
+    /// The errno name, or `PANIC`.
     pub errno: String,
     pub message: String,
 }
@@ -49,7 +50,7 @@ pub struct FailureReport {
 #[napi(object)]
 pub struct NativeDiskOptions {
     pub thread_count: u32,
-    /// Requests io_uring with a queue of this many entries. If setup fails, `ringRefusal` has the reason.
+    /// Requests io_uring with a queue of this many entries. If setup fails, `ringSetupError` has the reason.
     pub ring_entry_count: Option<u32>,
     /// Bypass the page cache for files that allow it.
     pub direct: bool,
@@ -59,30 +60,30 @@ pub struct NativeDiskOptions {
 /// environment.
 #[napi]
 pub struct NativeDisk {
-    engine: Arc<Engine>,
+    engine: Arc<IoEngine>,
     direct: bool,
-    ring_refusal: Option<String>,
+    ring_setup_error: Option<String>,
     files: RefCell<HashMap<u32, Arc<OpenFile>>>,
-    next_file: Cell<u32>,
+    next_file_id: Cell<u32>,
     /// References that pin the buffers of in-flight calls, by slot.
     pinned: RefCell<HashMap<u32, sys::napi_ref>>,
     failures: RefCell<HashMap<u32, Failure>>,
-    /// Outcomes that did not fit in the array of the last `drain`.
+    /// Completions that did not fit in the array of the last `drain`.
     undelivered: RefCell<VecDeque<Completion>>,
-    wake: Wake,
+    wake: Waker,
     stopped: Cell<bool>,
     hook: *mut c_void,
 }
 
-/// Everything that threads other than the JavaScript thread use.
-struct Engine {
+/// State shared with the I/O threads.
+struct IoEngine {
     pool: Pool,
     #[cfg(target_os = "linux")]
     ring: Option<Arc<Ring>>,
     completions: Arc<Completions>,
 }
 
-impl Engine {
+impl IoEngine {
     /// Waits for in-flight calls. Afterwards all threads have exited, and the kernel no longer uses JavaScript's
     /// memory.
     fn stop(&self) {
@@ -96,15 +97,15 @@ impl Engine {
 
 /// Wakes the event loop. Node allows this function to be called from any thread.
 #[derive(Clone, Copy)]
-struct Wake(sys::napi_threadsafe_function);
+struct Waker(sys::napi_threadsafe_function);
 
 // SAFETY: a thread-safe function may be called from any thread.
-unsafe impl Send for Wake {}
-unsafe impl Sync for Wake {}
+unsafe impl Send for Waker {}
+unsafe impl Sync for Waker {}
 
-impl Wake {
+impl Waker {
     fn call(&self) {
-        // This fails only when Node is shutting down, and then no JavaScript waits for outcomes.
+        // This fails only when Node is shutting down, and then nothing is waiting for completions.
         unsafe {
             sys::napi_call_threadsafe_function(self.0, ptr::null_mut(), sys::ThreadsafeFunctionCallMode::nonblocking)
         };
@@ -113,41 +114,41 @@ impl Wake {
 
 #[napi]
 impl NativeDisk {
-    /// `wake` is called when there are outcomes to read with `drain`.
+    /// `wake` is called when there are completions to read with `drain`.
     #[napi(constructor, catch_unwind)]
     pub fn new(env: Env, options: NativeDiskOptions, wake: Unknown<'_>) -> Result<Self> {
-        let wake = threadsafe_wake(env.raw(), wake.raw())?;
+        let wake = create_waker(env.raw(), wake.raw())?;
         let completions = Arc::new(Completions::new(Box::new(move || wake.call())));
         let pool = Pool::new(options.thread_count as usize, completions.clone());
         #[cfg(target_os = "linux")]
-        let (ring, ring_refusal) = match options.ring_entry_count {
+        let (ring, ring_setup_error) = match options.ring_entry_count {
             None => (None, None),
             Some(count) => match Ring::open(count, completions.clone()) {
                 Ok(ring) => (Some(ring), None),
                 Err(error) => {
-                    let failure = Failure::system(Step::Open, error);
+                    let failure = Failure::system(Operation::Open, error);
                     (None, Some(format!("{} ({})", failure.errno(), failure.message())))
                 }
             },
         };
         #[cfg(not(target_os = "linux"))]
-        let ring_refusal = options.ring_entry_count.map(|_| "io_uring is available only on Linux".to_owned());
-        let engine = Arc::new(Engine {
+        let ring_setup_error = options.ring_entry_count.map(|_| "io_uring is available only on Linux".to_owned());
+        let engine = Arc::new(IoEngine {
             pool,
             #[cfg(target_os = "linux")]
             ring,
             completions,
         });
-        // Hooks run in reverse order. This one is added after that of the wake function created above, so the threads
-        // exit before the function that they call is freed.
+        // Cleanup hooks run in reverse order of registration. This hook is registered after the waker's, so the threads
+        // exit before the waker is freed.
         let hook = Arc::into_raw(engine.clone()).cast_mut().cast::<c_void>();
-        check_status!(unsafe { sys::napi_add_env_cleanup_hook(env.raw(), Some(end_with_environment), hook) })?;
+        check_status!(unsafe { sys::napi_add_env_cleanup_hook(env.raw(), Some(on_env_cleanup), hook) })?;
         Ok(NativeDisk {
             engine,
             direct: options.direct,
-            ring_refusal,
+            ring_setup_error,
             files: RefCell::default(),
-            next_file: Cell::new(0),
+            next_file_id: Cell::new(0),
             pinned: RefCell::default(),
             failures: RefCell::default(),
             undelivered: RefCell::default(),
@@ -167,8 +168,8 @@ impl NativeDisk {
 
     /// Why io_uring is not in use although it was requested.
     #[napi(getter)]
-    pub fn ring_refusal(&self) -> Option<String> {
-        self.ring_refusal.clone()
+    pub fn ring_setup_error(&self) -> Option<String> {
+        self.ring_setup_error.clone()
     }
 
     #[napi(getter)]
@@ -177,11 +178,11 @@ impl NativeDisk {
     }
 
     #[napi(getter)]
-    pub fn pending_count_max(&self) -> u32 {
-        PENDING_COUNT_MAX
+    pub fn max_pending_calls(&self) -> u32 {
+        MAX_PENDING_CALLS
     }
 
-    /// Sets whether this object keeps Node's event loop alive. It should do so only while calls run.
+    /// Sets whether this object keeps Node's event loop alive. It should do so only while calls are in flight.
     #[napi(catch_unwind)]
     pub fn keep_alive(&self, env: Env, alive: bool) -> Result<()> {
         check_status!(unsafe {
@@ -201,13 +202,13 @@ impl NativeDisk {
             1 => Mode::Write,
             2 => Mode::Create,
             3 => Mode::CreateNew,
-            _ => return Err(invalid("unknown open mode")),
+            _ => return Err(invalid_arg("unknown open mode")),
         };
         let direct = self.direct;
         self.engine.pool.submit(
             slot,
-            Step::Open,
-            Box::new(move || Ok(Answer::Opened(Arc::new(OpenFile::open(&path, mode, direct)?)))),
+            Operation::Open,
+            Box::new(move || Ok(Output::Opened(Arc::new(OpenFile::open(&path, mode, direct)?)))),
         );
         Ok(())
     }
@@ -220,8 +221,8 @@ impl NativeDisk {
     #[napi(catch_unwind)]
     pub fn size(&self, slot: u32, file: u32) -> Result<()> {
         let file = self.file(file)?;
-        let work = move || Ok(Answer::Number(file.size(Step::Stat)?));
-        self.engine.pool.submit(slot, Step::Stat, Box::new(work));
+        let work = move || Ok(Output::Number(file.size(Operation::Stat)?));
+        self.engine.pool.submit(slot, Operation::Stat, Box::new(work));
         Ok(())
     }
 
@@ -229,46 +230,46 @@ impl NativeDisk {
     #[napi(catch_unwind)]
     pub fn read(&self, env: Env, slot: u32, file: u32, target: Unknown<'_>, offset: i64) -> Result<()> {
         let file = self.file(file)?;
-        let offset = unsigned(offset)?;
-        let span = span_of(env.raw(), target.raw())?;
+        let offset = to_u64(offset)?;
+        let span = to_span(env.raw(), target.raw())?;
         self.pin(env, slot, target.raw())?;
         #[cfg(target_os = "linux")]
         if let Some(ring) = &self.engine.ring {
             ring.submit(slot, file, offset, Request::Read(span), None);
             return Ok(());
         }
-        let work = move || Ok(Answer::Number(file.read_at(span, offset)?));
-        self.engine.pool.submit(slot, Step::Read, Box::new(work));
+        let work = move || Ok(Output::Number(file.read_at(span, offset)?));
+        self.engine.pool.submit(slot, Operation::Read, Box::new(work));
         Ok(())
     }
 
-    /// `chunks` is an array of Uint8Array that JavaScript does not change any more. `sync` is 0 for none, 1 for data, 2
-    /// for all.
+    /// `chunks` is an array of Uint8Array that JavaScript must not modify until the call completes. `sync` is 0 for
+    /// none, 1 for data, 2 for all.
     #[napi(catch_unwind)]
     pub fn write(&self, env: Env, slot: u32, file: u32, chunks: Unknown<'_>, offset: i64, sync: u32) -> Result<()> {
         let file = self.file(file)?;
-        let offset = unsigned(offset)?;
+        let offset = to_u64(offset)?;
         let sync = match sync {
             0 => None,
             other => Some(sync_kind(other)?),
         };
-        let (cursor, held) = self.take_chunks(env, slot, chunks.raw())?;
+        let (cursor, owned_copy) = self.prepare_chunks(env, slot, chunks.raw())?;
         #[cfg(target_os = "linux")]
         if let Some(ring) = &self.engine.ring
             && (cursor.remaining() > 0 || sync.is_some())
             // If another call holds the file's lock exclusively, a pool thread must wait for it. The JavaScript thread
             // must not block.
-            && file.gate.try_enter_together()
+            && file.inode_lock.try_lock_shared()
         {
-            ring.submit(slot, file, offset, Request::Write(cursor, sync), held);
+            ring.submit(slot, file, offset, Request::Write(cursor, sync), owned_copy);
             return Ok(());
         }
         let work = move || {
-            let outcome = file.write_at(cursor, offset, sync);
-            drop(held);
-            Ok(Answer::Number(outcome?))
+            let result = file.write_at(cursor, offset, sync);
+            drop(owned_copy);
+            Ok(Output::Number(result?))
         };
-        self.engine.pool.submit(slot, Step::Write, Box::new(work));
+        self.engine.pool.submit(slot, Operation::Write, Box::new(work));
         Ok(())
     }
 
@@ -276,31 +277,31 @@ impl NativeDisk {
     #[napi(catch_unwind)]
     pub fn append(&self, env: Env, slot: u32, file: u32, chunks: Unknown<'_>) -> Result<()> {
         let file = self.file(file)?;
-        let (cursor, held) = self.take_chunks(env, slot, chunks.raw())?;
+        let (cursor, owned_copy) = self.prepare_chunks(env, slot, chunks.raw())?;
         let work = move || {
-            let outcome = file.append(cursor);
-            drop(held);
-            Ok(Answer::Number(outcome?))
+            let result = file.append(cursor);
+            drop(owned_copy);
+            Ok(Output::Number(result?))
         };
-        self.engine.pool.submit(slot, Step::Append, Box::new(work));
+        self.engine.pool.submit(slot, Operation::Append, Box::new(work));
         Ok(())
     }
 
     #[napi(catch_unwind)]
     pub fn allocate(&self, slot: u32, file: u32, offset: i64, length: i64) -> Result<()> {
         let file = self.file(file)?;
-        let (offset, length) = (unsigned(offset)?, unsigned(length)?);
-        let work = move || Ok(Answer::Number(file.allocate(offset, length)?));
-        self.engine.pool.submit(slot, Step::Allocate, Box::new(work));
+        let (offset, length) = (to_u64(offset)?, to_u64(length)?);
+        let work = move || Ok(Output::Number(file.allocate(offset, length)?));
+        self.engine.pool.submit(slot, Operation::Allocate, Box::new(work));
         Ok(())
     }
 
     #[napi(catch_unwind)]
     pub fn truncate(&self, slot: u32, file: u32, size: i64) -> Result<()> {
         let file = self.file(file)?;
-        let size = unsigned(size)?;
-        let work = move || Ok(Answer::Number(file.truncate(size)?));
-        self.engine.pool.submit(slot, Step::Truncate, Box::new(work));
+        let size = to_u64(size)?;
+        let work = move || Ok(Output::Number(file.truncate(size)?));
+        self.engine.pool.submit(slot, Operation::Truncate, Box::new(work));
         Ok(())
     }
 
@@ -314,67 +315,67 @@ impl NativeDisk {
             ring.submit(slot, file, 0, Request::Sync(kind), None);
             return Ok(());
         }
-        let work = move || Ok(Answer::Number(file.sync(kind)?));
-        self.engine.pool.submit(slot, Step::Sync, Box::new(work));
+        let work = move || Ok(Output::Number(file.sync(kind)?));
+        self.engine.pool.submit(slot, Operation::Sync, Box::new(work));
         Ok(())
     }
 
     /// Fsyncs a directory.
     #[napi(catch_unwind)]
     pub fn sync_directory(&self, slot: u32, path: String) -> Result<()> {
-        let work = move || Ok(Answer::Number(sync_directory(&path)?));
-        self.engine.pool.submit(slot, Step::SyncDirectory, Box::new(work));
+        let work = move || Ok(Output::Number(sync_directory(&path)?));
+        self.engine.pool.submit(slot, Operation::SyncDirectory, Box::new(work));
         Ok(())
     }
 
     /// Closes a file, which must have no calls in flight. Its id becomes invalid.
     #[napi(catch_unwind)]
     pub fn close(&self, slot: u32, file: u32) -> Result<()> {
-        let file = self.files.borrow_mut().remove(&file).ok_or_else(|| invalid("no such file"))?;
+        let file = self.files.borrow_mut().remove(&file).ok_or_else(|| invalid_arg("no such file"))?;
         let work = move || {
             let file = Arc::into_inner(file).expect("a file must have no calls in flight when it is closed");
-            Ok(Answer::Number(file.close()?))
+            Ok(Output::Number(file.close()?))
         };
-        self.engine.pool.submit(slot, Step::Close, Box::new(work));
+        self.engine.pool.submit(slot, Operation::Close, Box::new(work));
         Ok(())
     }
 
-    /// Fills `outcomes`, a Float64Array, with the outcomes of completed calls: slot, failed (0 or 1) and result.
-    /// Returns the number of outcomes. If the array is full, there may be more.
+    /// Fills `completions`, a Float64Array, with three numbers per completed call: slot, failed (0 or 1) and result.
+    /// Returns the number of completions. If the array is full, there may be more.
     #[napi(catch_unwind)]
-    pub fn drain(&self, env: Env, outcomes: Unknown<'_>) -> Result<u32> {
-        let (start, length) = numbers_of(env.raw(), outcomes.raw())?;
-        let room = length / OUTCOME_NUMBERS;
+    pub fn drain(&self, env: Env, completions: Unknown<'_>) -> Result<u32> {
+        let (start, length) = float64_array_data(env.raw(), completions.raw())?;
+        let capacity = length / FIELDS_PER_COMPLETION;
         let mut undelivered = self.undelivered.borrow_mut();
         undelivered.extend(self.engine.completions.take());
-        let count = room.min(undelivered.len());
-        for (index, Completion { slot, outcome }) in undelivered.drain(..count).enumerate() {
+        let count = capacity.min(undelivered.len());
+        for (index, Completion { slot, result }) in undelivered.drain(..count).enumerate() {
             self.unpin(env, slot)?;
-            let (failed, answer) = match outcome {
-                Ok(Answer::Number(number)) => (0.0, number as f64),
-                Ok(Answer::Opened(file)) => (0.0, f64::from(self.number(file))),
+            let (failed, value) = match result {
+                Ok(Output::Number(number)) => (0.0, number as f64),
+                Ok(Output::Opened(file)) => (0.0, f64::from(self.register_file(file))),
                 Err(failure) => {
                     self.failures.borrow_mut().insert(slot, failure);
                     (1.0, 0.0)
                 }
             };
-            // This stays within the array, because `count` outcomes fit.
+            // SAFETY: the array has capacity for `count` completions.
             unsafe {
-                let place = start.add(index * OUTCOME_NUMBERS);
-                place.write(f64::from(slot));
-                place.add(1).write(failed);
-                place.add(2).write(answer);
+                let fields = start.add(index * FIELDS_PER_COMPLETION);
+                fields.write(f64::from(slot));
+                fields.add(1).write(failed);
+                fields.add(2).write(value);
             }
         }
         Ok(count as u32)
     }
 
-    /// Describes the failure of a call that `drain` has reported as failed. Works once for each failure.
+    /// Returns the error of a call that `drain` has reported as failed. Each error can be retrieved only once.
     #[napi(catch_unwind)]
     pub fn failure(&self, slot: u32) -> Result<FailureReport> {
-        let failure = self.failures.borrow_mut().remove(&slot).ok_or_else(|| invalid("no such failure"))?;
+        let failure = self.failures.borrow_mut().remove(&slot).ok_or_else(|| invalid_arg("no such failure"))?;
         Ok(FailureReport {
-            operation: failure.step.name().to_owned(),
+            operation: failure.operation.name().to_owned(),
             errno: failure.errno(),
             message: failure.message(),
         })
@@ -389,8 +390,8 @@ impl NativeDisk {
         self.engine.stop();
         self.files.borrow_mut().clear();
         unsafe {
-            check_status!(sys::napi_remove_env_cleanup_hook(env.raw(), Some(end_with_environment), self.hook))?;
-            drop(Arc::from_raw(self.hook.cast::<Engine>().cast_const()));
+            check_status!(sys::napi_remove_env_cleanup_hook(env.raw(), Some(on_env_cleanup), self.hook))?;
+            drop(Arc::from_raw(self.hook.cast::<IoEngine>().cast_const()));
             check_status!(sys::napi_release_threadsafe_function(
                 self.wake.0,
                 sys::ThreadsafeFunctionReleaseMode::release
@@ -398,46 +399,46 @@ impl NativeDisk {
         }
     }
 
-    /// Panics on purpose: on a thread of the pool, or in this call if there is no slot. With this, a test in JavaScript
-    /// can check that a panic becomes an error.
+    /// Test hook that panics on a pool thread, or synchronously if there is no slot, so that tests can verify that a
+    /// panic becomes a JavaScript error.
     #[napi(catch_unwind)]
-    pub fn provoke_panic(&self, slot: Option<u32>) -> Result<()> {
+    pub fn inject_panic(&self, slot: Option<u32>) -> Result<()> {
         match slot {
-            Some(slot) => self.engine.pool.submit(slot, Step::Write, Box::new(|| panic!("provoked on a thread"))),
+            Some(slot) => self.engine.pool.submit(slot, Operation::Write, Box::new(|| panic!("provoked on a thread"))),
             None => panic!("provoked in a call"),
         }
         Ok(())
     }
 
-    fn file(&self, number: u32) -> Result<Arc<OpenFile>> {
-        self.files.borrow().get(&number).cloned().ok_or_else(|| invalid("no such file"))
+    fn file(&self, id: u32) -> Result<Arc<OpenFile>> {
+        self.files.borrow().get(&id).cloned().ok_or_else(|| invalid_arg("no such file"))
     }
 
-    /// Stores an open file under a number that no other open file has, and returns the number.
-    fn number(&self, file: Arc<OpenFile>) -> u32 {
+    /// Registers an open file under an unused id, and returns the id.
+    fn register_file(&self, file: Arc<OpenFile>) -> u32 {
         let mut files = self.files.borrow_mut();
         loop {
-            let number = self.next_file.get();
-            self.next_file.set(number.wrapping_add(1));
-            if let std::collections::hash_map::Entry::Vacant(entry) = files.entry(number) {
+            let id = self.next_file_id.get();
+            self.next_file_id.set(id.wrapping_add(1));
+            if let std::collections::hash_map::Entry::Vacant(entry) = files.entry(id) {
                 entry.insert(file);
-                return number;
+                return id;
             }
         }
     }
 
-    /// Prepares the chunks of a write. Short ones are copied into one buffer, which is returned too. Otherwise the
+    /// Prepares the chunks of a write. Small writes are copied into one buffer, which is returned too. Otherwise the
     /// chunks are pinned until the call completes.
-    fn take_chunks(&self, env: Env, slot: u32, chunks: sys::napi_value) -> Result<(SpanCursor, Option<Vec<u8>>)> {
-        let spans = spans_of(env.raw(), chunks)?;
+    fn prepare_chunks(&self, env: Env, slot: u32, chunks: sys::napi_value) -> Result<(SpanCursor, Option<Vec<u8>>)> {
+        let spans = to_spans(env.raw(), chunks)?;
         let length: usize = spans.iter().map(|span| span.length).sum();
-        if length > COPIED_BYTES_MAX {
+        if length > MAX_COPIED_BYTES {
             self.pin(env, slot, chunks)?;
             return Ok((SpanCursor::new(spans), None));
         }
         let mut copy = Vec::with_capacity(length);
         for span in spans.iter().filter(|span| span.length > 0) {
-            // Safe, because this is the JavaScript thread, so no JavaScript can change the bytes meanwhile.
+            // SAFETY: this is the JavaScript thread, so no JavaScript can change the bytes meanwhile.
             copy.extend_from_slice(unsafe { std::slice::from_raw_parts(span.start, span.length) });
         }
         // Moving a vector does not move its bytes.
@@ -462,13 +463,14 @@ impl NativeDisk {
     }
 }
 
-/// Called when the Node environment ends, e.g. that of a worker. Its memory is freed next, so all calls must end first.
-unsafe extern "C" fn end_with_environment(engine: *mut c_void) {
-    let engine = unsafe { Arc::from_raw(engine.cast::<Engine>().cast_const()) };
+/// Called when the Node environment is torn down, e.g. when a worker exits. Its memory is freed next, so all calls must
+/// complete first.
+unsafe extern "C" fn on_env_cleanup(engine: *mut c_void) {
+    let engine = unsafe { Arc::from_raw(engine.cast::<IoEngine>().cast_const()) };
     let _ = catch_unwind(AssertUnwindSafe(|| engine.stop()));
 }
 
-fn threadsafe_wake(env: sys::napi_env, callback: sys::napi_value) -> Result<Wake> {
+fn create_waker(env: sys::napi_env, callback: sys::napi_value) -> Result<Waker> {
     let mut name = ptr::null_mut();
     let mut function = ptr::null_mut();
     let label = "stratakv-file-io";
@@ -490,10 +492,10 @@ fn threadsafe_wake(env: sys::napi_env, callback: sys::napi_value) -> Result<Wake
         // It must not keep the event loop alive before the first call.
         check_status!(sys::napi_unref_threadsafe_function(env, function))?;
     }
-    Ok(Wake(function))
+    Ok(Waker(function))
 }
 
-/// Runs on the JavaScript thread after a thread has called [`Wake::call`]. If the callback throws, that is an uncaught
+/// Runs on the JavaScript thread after a thread has called [`Waker::call`]. If the callback throws, that is an uncaught
 /// exception, as in a timer.
 unsafe extern "C" fn on_wake(env: sys::napi_env, callback: sys::napi_value, _: *mut c_void, _: *mut c_void) {
     // Both are null when Node is shutting down.
@@ -516,46 +518,46 @@ unsafe extern "C" fn on_wake(env: sys::napi_env, callback: sys::napi_value, _: *
     }
 }
 
-fn invalid(what: &str) -> Error {
+fn invalid_arg(what: &str) -> Error {
     Error::new(Status::InvalidArg, what)
 }
 
-fn unsigned(number: i64) -> Result<u64> {
-    u64::try_from(number).map_err(|_| invalid("offset or size must not be negative"))
+fn to_u64(number: i64) -> Result<u64> {
+    u64::try_from(number).map_err(|_| invalid_arg("offset or size must not be negative"))
 }
 
 fn sync_kind(kind: u32) -> Result<SyncKind> {
     match kind {
         1 => Ok(SyncKind::Data),
         2 => Ok(SyncKind::All),
-        _ => Err(invalid("unknown sync kind")),
+        _ => Err(invalid_arg("unknown sync kind")),
     }
 }
 
-fn spans_of(env: sys::napi_env, chunks: sys::napi_value) -> Result<Vec<Span>> {
+fn to_spans(env: sys::napi_env, chunks: sys::napi_value) -> Result<Vec<Span>> {
     let mut length = 0;
     check_status!(unsafe { sys::napi_get_array_length(env, chunks, &mut length) })?;
     let mut spans = Vec::with_capacity(length as usize);
     for index in 0..length {
         let mut chunk = ptr::null_mut();
         check_status!(unsafe { sys::napi_get_element(env, chunks, index, &mut chunk) })?;
-        spans.push(span_of(env, chunk)?);
+        spans.push(to_span(env, chunk)?);
     }
     Ok(spans)
 }
 
-fn span_of(env: sys::napi_env, value: sys::napi_value) -> Result<Span> {
+fn to_span(env: sys::napi_env, value: sys::napi_value) -> Result<Span> {
     let (kind, length, data) = typed_array(env, value)?;
     if kind != sys::TypedarrayType::uint8_array && kind != sys::TypedarrayType::uint8_clamped_array {
-        return Err(invalid("bytes must be a Uint8Array"));
+        return Err(invalid_arg("bytes must be a Uint8Array"));
     }
     Ok(Span { start: data.cast(), length })
 }
 
-fn numbers_of(env: sys::napi_env, value: sys::napi_value) -> Result<(*mut f64, usize)> {
+fn float64_array_data(env: sys::napi_env, value: sys::napi_value) -> Result<(*mut f64, usize)> {
     let (kind, length, data) = typed_array(env, value)?;
     if kind != sys::TypedarrayType::float64_array {
-        return Err(invalid("outcomes must be a Float64Array"));
+        return Err(invalid_arg("completions must be a Float64Array"));
     }
     Ok((data.cast(), length))
 }

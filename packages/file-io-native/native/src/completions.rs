@@ -4,7 +4,7 @@ use crate::failure::Failure;
 use crate::open_file::OpenFile;
 
 /// The result of a successful call.
-pub enum Answer {
+pub enum Output {
     /// A number of bytes, an offset, a size, or 0 if the call has no result.
     Number(u64),
     Opened(Arc<OpenFile>),
@@ -13,11 +13,11 @@ pub enum Answer {
 pub struct Completion {
     /// Index of the call's promise in JavaScript.
     pub slot: u32,
-    pub outcome: Result<Answer, Failure>,
+    pub result: Result<Output, Failure>,
 }
 
-/// Outcomes that JavaScript has not read yet. Only a push to the empty list wakes the event loop, which then reads all
-/// of them. Bounded by the maximum number of calls in flight.
+/// Completions that JavaScript has not read yet. Only a push to the empty list wakes the event loop, which then reads
+/// all of them. Bounded by the maximum number of calls in flight.
 pub struct Completions {
     list: Mutex<Vec<Completion>>,
     wake: Box<dyn Fn() + Send + Sync>,
@@ -28,13 +28,13 @@ impl Completions {
         Completions { list: Mutex::new(Vec::new()), wake }
     }
 
-    pub fn push(&self, slot: u32, outcome: Result<Answer, Failure>) {
-        let is_first = {
+    pub fn push(&self, slot: u32, result: Result<Output, Failure>) {
+        let was_empty = {
             let mut list = self.list.lock().unwrap_or_else(PoisonError::into_inner);
-            list.push(Completion { slot, outcome });
+            list.push(Completion { slot, result });
             list.len() == 1
         };
-        if is_first {
+        if was_empty {
             (self.wake)();
         }
     }
@@ -50,18 +50,18 @@ mod tests {
     use std::sync::atomic::{AtomicUsize, Ordering};
 
     #[test]
-    fn wake_once_for_all_that_end_before_the_loop_comes() {
+    fn wakes_the_event_loop_once_per_batch() {
         let wakes = Arc::new(AtomicUsize::new(0));
         let counted = wakes.clone();
         let completions = Completions::new(Box::new(move || {
             counted.fetch_add(1, Ordering::SeqCst);
         }));
         for slot in 0..3 {
-            completions.push(slot, Ok(Answer::Number(0)));
+            completions.push(slot, Ok(Output::Number(0)));
         }
-        assert_eq!(completions.take().iter().map(|each| each.slot).collect::<Vec<_>>(), [0, 1, 2]);
+        assert_eq!(completions.take().iter().map(|item| item.slot).collect::<Vec<_>>(), [0, 1, 2]);
         assert!(completions.take().is_empty());
-        completions.push(3, Ok(Answer::Number(0)));
+        completions.push(3, Ok(Output::Number(0)));
         assert_eq!(wakes.load(Ordering::SeqCst), 2);
     }
 }

@@ -7,8 +7,8 @@
 //! unaligned size. The block could be padded and then truncated, but other handles, or a reader after a power failure,
 //! could see the padded size.
 //!
-//! Linux keeps the page cache and direct access consistent: it writes changed pages to the disk before a direct read,
-//! and drops cached pages after a direct write to them.
+//! Linux keeps the page cache and direct access consistent: it writes back dirty pages before a direct read, and
+//! invalidates cached pages after a direct write to them.
 
 use std::alloc::{Layout, alloc, dealloc, handle_alloc_error};
 use std::cell::RefCell;
@@ -17,63 +17,63 @@ use std::io;
 use std::os::fd::AsRawFd;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 
-use crate::cached::write_cached;
-use crate::failure::uninterrupted;
-use crate::gate::Gate;
+use crate::buffered::write_buffered;
+use crate::failure::retry_on_eintr;
+use crate::inode_lock::InodeLock;
 use crate::spans::{Span, SpanCursor};
 
-/// Smallest block size, also for devices that accept 512 bytes. So no page has both bytes that were written directly
-/// and bytes that went through the page cache. And a drive with sectors of 4 KiB never gets a part of a sector.
-const BLOCK_BYTES_MIN: usize = 4096;
-/// Alignment of the memory if the kernel does not report it.
+/// Minimum block size, even for devices that accept 512 bytes. It ensures that no page mixes direct and buffered
+/// writes, and that a drive with 4 KiB sectors never receives a partial sector.
+const MIN_BLOCK_BYTES: usize = 4096;
+/// Buffer alignment to use if the kernel does not report one.
 const MEMORY_ALIGNMENT: usize = 4096;
-/// Size of each thread's aligned buffer. With this size, the cost of each system call hardly matters.
+/// Size of each thread's bounce buffer. It is large enough to make the per-syscall overhead negligible.
 const BOUNCE_BYTES: usize = 1 << 20;
 
-pub struct Direct {
+pub struct DirectFile {
     file: File,
     block_bytes: usize,
     memory_alignment: usize,
 }
 
-impl Direct {
+impl DirectFile {
     /// Opens the file again with O_DIRECT. None if the file system does not allow that.
-    pub fn open(file: &File, writable: bool) -> Option<Direct> {
-        let (block_bytes, memory_alignment) = alignment_of(file)?;
-        // Opened through the descriptor, because the name may belong to another file by now.
+    pub fn open(file: &File, writable: bool) -> Option<DirectFile> {
+        let (block_bytes, memory_alignment) = query_dio_alignment(file)?;
+        // Reopen by file descriptor, because the path may now refer to another file.
         let path = format!("/proc/self/fd/{}", file.as_raw_fd());
         let mut options = OpenOptions::new();
         options.read(true).write(writable).custom_flags(libc::O_DIRECT);
-        let file = uninterrupted(|| options.open(&path)).ok()?;
-        Some(Direct { file, block_bytes, memory_alignment })
+        let file = retry_on_eintr(|| options.open(&path)).ok()?;
+        Some(DirectFile { file, block_bytes, memory_alignment })
     }
 
     pub fn read_at(&self, target: Span, offset: u64) -> io::Result<u64> {
         let block = self.block_bytes as u64;
-        if self.takes(target.start as usize, target.length) && offset.is_multiple_of(block) {
-            // Safe, see Span: no other code uses these bytes until this call completes.
+        if self.is_aligned(target.start as usize, target.length) && offset.is_multiple_of(block) {
+            // SAFETY (see `Span`): no other code uses these bytes until this call completes.
             return self.read_blocks(unsafe { std::slice::from_raw_parts_mut(target.start, target.length) }, offset);
         }
-        with_bounce(|bounce| {
+        with_bounce_buffer(|bounce| {
             let end = offset + target.length as u64;
             let mut at = offset;
             while at < end {
                 let start = at - at % block;
                 let length =
                     usize::try_from(end.next_multiple_of(block) - start).unwrap_or(BOUNCE_BYTES).min(BOUNCE_BYTES);
-                let found = start + self.read_blocks(&mut bounce[..length], start)?;
-                let upto = found.min(end);
+                let read_end = start + self.read_blocks(&mut bounce[..length], start)?;
+                let upto = read_end.min(end);
                 if upto <= at {
                     break;
                 }
                 let (from, count) = ((at - start) as usize, (upto - at) as usize);
-                // Safe, see Span. The two cannot overlap, because the bounce buffer belongs to this thread.
+                // SAFETY (see `Span`): the two cannot overlap, because the bounce buffer belongs to this thread.
                 unsafe {
                     let to = target.start.add((at - offset) as usize);
                     std::ptr::copy_nonoverlapping(bounce[from..].as_ptr(), to, count);
                 }
                 at = upto;
-                if found < start + length as u64 {
+                if read_end < start + length as u64 {
                     break;
                 }
             }
@@ -86,7 +86,7 @@ impl Direct {
     fn read_blocks(&self, target: &mut [u8], offset: u64) -> io::Result<u64> {
         let mut filled = 0;
         while filled < target.len() {
-            let count = uninterrupted(|| self.file.read_at(&mut target[filled..], offset + filled as u64))?;
+            let count = retry_on_eintr(|| self.file.read_at(&mut target[filled..], offset + filled as u64))?;
             filled += count;
             // A read that ends inside a block has reached the end of the file.
             if count == 0 || count % self.block_bytes != 0 {
@@ -96,8 +96,14 @@ impl Direct {
         Ok(filled as u64)
     }
 
-    /// Writes all bytes of the cursor at `offset`. `cached` is the same file, opened through the page cache.
-    pub fn write_all(&self, cached: &File, gate: &Gate, mut cursor: SpanCursor, offset: u64) -> io::Result<()> {
+    /// Writes all bytes of the cursor at `offset`. `buffered` is the same file, opened without O_DIRECT.
+    pub fn write_all(
+        &self,
+        buffered: &File,
+        inode_lock: &InodeLock,
+        mut cursor: SpanCursor,
+        offset: u64,
+    ) -> io::Result<()> {
         let length = cursor.remaining() as u64;
         if length == 0 {
             return Ok(());
@@ -106,11 +112,11 @@ impl Direct {
         let end = offset + length;
         if offset.is_multiple_of(block) && end.is_multiple_of(block) {
             // Whole blocks can be written concurrently, because they need no read-modify-write.
-            let _together = gate.together();
-            return self.write_blocks(cached, &mut cursor, offset, end, (offset, end));
+            let _guard = inode_lock.lock_shared();
+            return self.write_blocks(buffered, &mut cursor, offset, end, (offset, end));
         }
-        let _alone = gate.alone();
-        let size = cached.metadata()?.len();
+        let _guard = inode_lock.lock_exclusive();
+        let size = buffered.metadata()?.len();
         let first = offset - offset % block;
         let last = end - end % block;
         // The range to write directly. It includes the first and the last block, which may be written in part, if they
@@ -124,15 +130,15 @@ impl Direct {
             last
         };
         if start >= stop {
-            return write_cached(cached, &mut cursor, offset, length as usize);
+            return write_buffered(buffered, &mut cursor, offset, length as usize);
         }
         if offset < start {
-            write_cached(cached, &mut cursor, offset, (start - offset) as usize)?;
+            write_buffered(buffered, &mut cursor, offset, (start - offset) as usize)?;
         }
         let (from, upto) = (offset.max(start), end.min(stop));
-        self.write_blocks(cached, &mut cursor, from, upto, (start, stop))?;
+        self.write_blocks(buffered, &mut cursor, from, upto, (start, stop))?;
         if upto < end {
-            write_cached(cached, &mut cursor, upto, (end - upto) as usize)?;
+            write_buffered(buffered, &mut cursor, upto, (end - upto) as usize)?;
         }
         Ok(())
     }
@@ -140,7 +146,7 @@ impl Direct {
     /// Writes the next bytes of the cursor to `[from, upto)` of the file, as part of the whole blocks `[start, stop)`.
     fn write_blocks(
         &self,
-        cached: &File,
+        buffered: &File,
         cursor: &mut SpanCursor,
         from: u64,
         upto: u64,
@@ -150,30 +156,30 @@ impl Direct {
         if let Some(span) = cursor.first()
             && (from, upto) == (start, stop)
             && cursor.is_last()
-            && self.takes(span.start as usize, span.length)
+            && self.is_aligned(span.start as usize, span.length)
         {
-            // Safe, see Span: the bytes stay where they are until this call completes.
+            // SAFETY (see `Span`): the bytes are pinned until this call completes.
             let bytes = unsafe { std::slice::from_raw_parts(span.start, span.length) };
-            self.write_aligned(cached, bytes, start)?;
+            self.write_aligned(buffered, bytes, start)?;
             cursor.advance(span.length);
             return Ok(());
         }
-        with_bounce(|bounce| {
+        with_bounce_buffer(|bounce| {
             let mut at = start;
             while at < stop {
                 let length = (stop - at).min(BOUNCE_BYTES as u64) as usize;
-                let piece = &mut bounce[..length];
-                let piece_end = at + length as u64;
+                let chunk = &mut bounce[..length];
+                let chunk_end = at + length as u64;
                 if at < from {
-                    self.read_whole_block(&mut piece[..self.block_bytes], at)?;
+                    self.read_whole_block(&mut chunk[..self.block_bytes], at)?;
                 }
-                if piece_end > upto && (at >= from || length > self.block_bytes) {
-                    self.read_whole_block(&mut piece[length - self.block_bytes..], piece_end - block)?;
+                if chunk_end > upto && (at >= from || length > self.block_bytes) {
+                    self.read_whole_block(&mut chunk[length - self.block_bytes..], chunk_end - block)?;
                 }
-                let inner = (from.max(at) - at) as usize..(upto.min(piece_end) - at) as usize;
-                cursor.copy_to(&mut piece[inner]);
-                self.write_aligned(cached, piece, at)?;
-                at = piece_end;
+                let inner = (from.max(at) - at) as usize..(upto.min(chunk_end) - at) as usize;
+                cursor.copy_to(&mut chunk[inner]);
+                self.write_aligned(buffered, chunk, at)?;
+                at = chunk_end;
             }
             Ok(())
         })
@@ -186,83 +192,84 @@ impl Direct {
         Ok(())
     }
 
-    fn write_aligned(&self, cached: &File, bytes: &[u8], offset: u64) -> io::Result<()> {
+    fn write_aligned(&self, buffered: &File, bytes: &[u8], offset: u64) -> io::Result<()> {
         let mut written = 0;
         while written < bytes.len() {
-            let count = match uninterrupted(|| self.file.write_at(&bytes[written..], offset + written as u64)) {
+            let count = match retry_on_eintr(|| self.file.write_at(&bytes[written..], offset + written as u64)) {
                 // The file could be opened with O_DIRECT, but the kernel does not accept the alignment. So write
                 // through the page cache, which is slower but works.
                 Err(error) if error.raw_os_error() == Some(libc::EINVAL) => {
-                    return cached.write_all_at(&bytes[written..], offset + written as u64);
+                    return buffered.write_all_at(&bytes[written..], offset + written as u64);
                 }
                 other => other?,
             };
-            let whole = count - count % self.block_bytes;
-            if whole == 0 {
+            let aligned_count = count - count % self.block_bytes;
+            if aligned_count == 0 {
                 // Less than a block was written. If the disk is full, writing the rest fails with that error.
-                return cached.write_all_at(&bytes[written..], offset + written as u64);
+                return buffered.write_all_at(&bytes[written..], offset + written as u64);
             }
-            written += whole;
+            written += aligned_count;
         }
         Ok(())
     }
 
-    fn takes(&self, address: usize, length: usize) -> bool {
+    fn is_aligned(&self, address: usize, length: usize) -> bool {
         length > 0 && address.is_multiple_of(self.memory_alignment) && length.is_multiple_of(self.block_bytes)
     }
 }
 
 /// Block size and memory alignment for O_DIRECT. statx reports them since Linux 6.1, if the file system knows them.
 /// None if O_DIRECT cannot be used.
-fn alignment_of(file: &File) -> Option<(usize, usize)> {
-    let mut about: libc::statx = unsafe { std::mem::zeroed() };
+fn query_dio_alignment(file: &File) -> Option<(usize, usize)> {
+    let mut stat: libc::statx = unsafe { std::mem::zeroed() };
     let failed =
-        unsafe { libc::statx(file.as_raw_fd(), c"".as_ptr(), libc::AT_EMPTY_PATH, libc::STATX_DIOALIGN, &mut about) }
+        unsafe { libc::statx(file.as_raw_fd(), c"".as_ptr(), libc::AT_EMPTY_PATH, libc::STATX_DIOALIGN, &mut stat) }
             != 0;
-    if failed || about.stx_mask & libc::STATX_DIOALIGN == 0 {
-        return Some((BLOCK_BYTES_MIN, MEMORY_ALIGNMENT));
+    if failed || stat.stx_mask & libc::STATX_DIOALIGN == 0 {
+        return Some((MIN_BLOCK_BYTES, MEMORY_ALIGNMENT));
     }
-    let (block, memory) = (about.stx_dio_offset_align as usize, about.stx_dio_mem_align as usize);
-    let fits =
+    let (block, memory) = (stat.stx_dio_offset_align as usize, stat.stx_dio_mem_align as usize);
+    let is_supported =
         block > 0 && memory > 0 && block.is_power_of_two() && memory <= MEMORY_ALIGNMENT && block <= BOUNCE_BYTES;
-    fits.then(|| (block.max(BLOCK_BYTES_MIN), memory))
+    is_supported.then(|| (block.max(MIN_BLOCK_BYTES), memory))
 }
 
-/// An aligned buffer.
-struct Bounce {
+/// An aligned buffer for direct I/O on unaligned data.
+struct BounceBuffer {
     start: *mut u8,
 }
 
-impl Bounce {
+impl BounceBuffer {
     const LAYOUT: Layout = match Layout::from_size_align(BOUNCE_BYTES, MEMORY_ALIGNMENT) {
         Ok(layout) => layout,
         Err(_) => panic!("alignment must be a power of two"),
     };
 
-    fn new() -> Bounce {
+    fn new() -> BounceBuffer {
         let start = unsafe { alloc(Self::LAYOUT) };
         if start.is_null() {
             handle_alloc_error(Self::LAYOUT);
         }
-        // Set to zero, because new memory has old bytes of this process, which must not be written to a disk.
+        // Zero the buffer, because uninitialized memory may hold process data that must not leak to disk.
         unsafe { start.write_bytes(0, BOUNCE_BYTES) };
-        Bounce { start }
+        BounceBuffer { start }
     }
 }
 
-impl Drop for Bounce {
+impl Drop for BounceBuffer {
     fn drop(&mut self) {
         unsafe { dealloc(self.start, Self::LAYOUT) };
     }
 }
 
-/// Runs `body` with this thread's aligned buffer, which is allocated on first use. `body` must not call this again.
-fn with_bounce<T>(body: impl FnOnce(&mut [u8]) -> T) -> T {
+/// Runs `body` with this thread's bounce buffer, which is allocated on first use. `body` must not call this function
+/// recursively.
+fn with_bounce_buffer<T>(body: impl FnOnce(&mut [u8]) -> T) -> T {
     thread_local! {
-        static BOUNCE: RefCell<Option<Bounce>> = const { RefCell::new(None) };
+        static BOUNCE: RefCell<Option<BounceBuffer>> = const { RefCell::new(None) };
     }
     BOUNCE.with_borrow_mut(|bounce| {
-        let bounce = bounce.get_or_insert_with(Bounce::new);
+        let bounce = bounce.get_or_insert_with(BounceBuffer::new);
         body(unsafe { std::slice::from_raw_parts_mut(bounce.start, BOUNCE_BYTES) })
     })
 }

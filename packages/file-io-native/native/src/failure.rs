@@ -1,9 +1,9 @@
 use std::any::Any;
 use std::io;
 
-/// The step in which a call failed, as named in the errors of the FileSystem interface.
+/// The operation that failed, as named in the errors of the FileSystem interface.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Step {
+pub enum Operation {
     Open,
     Stat,
     Read,
@@ -16,19 +16,19 @@ pub enum Step {
     Close,
 }
 
-impl Step {
+impl Operation {
     pub fn name(self) -> &'static str {
         match self {
-            Step::Open => "open",
-            Step::Stat => "stat",
-            Step::Read => "read",
-            Step::Write => "write",
-            Step::Append => "append",
-            Step::Allocate => "allocate",
-            Step::Truncate => "truncate",
-            Step::Sync => "sync",
-            Step::SyncDirectory => "syncDirectory",
-            Step::Close => "close",
+            Operation::Open => "open",
+            Operation::Stat => "stat",
+            Operation::Read => "read",
+            Operation::Write => "write",
+            Operation::Append => "append",
+            Operation::Allocate => "allocate",
+            Operation::Truncate => "truncate",
+            Operation::Sync => "sync",
+            Operation::SyncDirectory => "syncDirectory",
+            Operation::Close => "close",
         }
     }
 }
@@ -40,28 +40,28 @@ pub enum Cause {
     Panic(String),
 }
 
-/// Why a call failed, and in which step.
+/// Why a call failed, and in which operation.
 #[derive(Debug)]
 pub struct Failure {
-    pub step: Step,
+    pub operation: Operation,
     pub cause: Cause,
 }
 
 impl Failure {
-    pub fn system(step: Step, error: io::Error) -> Self {
-        Failure { step, cause: Cause::System(error) }
+    pub fn system(operation: Operation, error: io::Error) -> Self {
+        Failure { operation, cause: Cause::System(error) }
     }
 
     #[cfg(unix)]
-    pub fn code(step: Step, code: i32) -> Self {
-        Failure::system(step, io::Error::from_raw_os_error(code))
+    pub fn code(operation: Operation, code: i32) -> Self {
+        Failure::system(operation, io::Error::from_raw_os_error(code))
     }
 
-    pub fn panic(step: Step, payload: Box<dyn Any + Send>) -> Self {
-        Failure { step, cause: Cause::Panic(panic_text(payload.as_ref())) }
+    pub fn panic(operation: Operation, payload: Box<dyn Any + Send>) -> Self {
+        Failure { operation, cause: Cause::Panic(panic_message(payload.as_ref())) }
     }
 
-    /// The system's name of the error, or `PANIC`.
+    /// The errno name, or `PANIC`.
     pub fn errno(&self) -> String {
         match &self.cause {
             Cause::System(error) => errno_name(error),
@@ -77,17 +77,17 @@ impl Failure {
     }
 }
 
-/// Repeats a system call that a signal has interrupted before it did anything.
-pub fn uninterrupted<T>(mut call: impl FnMut() -> io::Result<T>) -> io::Result<T> {
+/// Retries a system call that fails with EINTR.
+pub fn retry_on_eintr<T>(mut call: impl FnMut() -> io::Result<T>) -> io::Result<T> {
     loop {
         match call() {
             Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
-            outcome => return outcome,
+            result => return result,
         }
     }
 }
 
-fn panic_text(payload: &(dyn Any + Send)) -> String {
+fn panic_message(payload: &(dyn Any + Send)) -> String {
     if let Some(text) = payload.downcast_ref::<&str>() {
         (*text).to_owned()
     } else if let Some(text) = payload.downcast_ref::<String>() {
@@ -117,7 +117,7 @@ fn errno_name(error: &io::Error) -> String {
         EROFS ESPIPE ESTALE ETIMEDOUT ETXTBSY EXDEV)
 }
 
-/// Converts the codes of Windows, because the FileSystem interface uses the names of errno.
+/// Maps Windows errors to the errno names that the FileSystem interface uses.
 #[cfg(windows)]
 fn errno_name(error: &io::Error) -> String {
     use io::ErrorKind::*;
@@ -144,16 +144,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_what_the_system_said() {
-        assert_eq!(Failure::code(Step::Write, libc::ENOSPC).errno(), "ENOSPC");
-        assert_eq!(Failure::code(Step::Write, 5_000).errno(), "E5000");
-        assert_eq!(Failure::system(Step::Write, io::ErrorKind::WriteZero.into()).errno(), "EIO");
+    fn maps_os_errors_to_errno_names() {
+        assert_eq!(Failure::code(Operation::Write, libc::ENOSPC).errno(), "ENOSPC");
+        assert_eq!(Failure::code(Operation::Write, 5_000).errno(), "E5000");
+        assert_eq!(Failure::system(Operation::Write, io::ErrorKind::WriteZero.into()).errno(), "EIO");
     }
 
     #[test]
-    fn keeps_the_words_of_a_panic() {
+    fn preserves_the_panic_message() {
         let payload = std::panic::catch_unwind(|| panic!("lost {}", 7)).unwrap_err();
-        let failure = Failure::panic(Step::Sync, payload);
+        let failure = Failure::panic(Operation::Sync, payload);
         assert_eq!((failure.errno(), failure.message()), ("PANIC".to_owned(), "lost 7".to_owned()));
     }
 }

@@ -1,16 +1,16 @@
-//! File I/O for `@stratakv/file-io-native`, as one class for Node. It works with its own threads, O_DIRECT and
-//! io_uring.
+//! File I/O for `@stratakv/file-io-native`, exposed to Node as one class. It supports a dedicated thread pool, O_DIRECT
+//! and io_uring.
 //!
-//! A call begins on the JavaScript thread (`binding`). It runs on a thread of the pool (`pool`, `open_file`, `cached`,
-//! `direct`) or in the kernel's io_uring (`uring`). Outcomes are returned to JavaScript in batches (`completions`).
+//! A call is submitted on the JavaScript thread (`binding`). It runs on a pool thread (`pool`, `open_file`, `buffered`,
+//! `direct`) or through io_uring (`uring`). Completions are returned to JavaScript in batches (`completions`).
 
 mod binding;
-mod cached;
+mod buffered;
 mod completions;
 #[cfg(target_os = "linux")]
 mod direct;
 mod failure;
-mod gate;
+mod inode_lock;
 mod open_file;
 mod pool;
 mod spans;

@@ -3,15 +3,15 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread::{Builder, JoinHandle};
 
-use crate::completions::{Answer, Completions};
-use crate::failure::{Failure, Step};
+use crate::completions::{Completions, Output};
+use crate::failure::{Failure, Operation};
 
-pub type Work = Box<dyn FnOnce() -> Result<Answer, Failure> + Send>;
+pub type Work = Box<dyn FnOnce() -> Result<Output, Failure> + Send>;
 
 struct Job {
     slot: u32,
-    /// The step that is reported if the job panics.
-    step: Step,
+    /// The operation that is reported if the job panics.
+    operation: Operation,
     work: Work,
 }
 
@@ -19,12 +19,12 @@ struct Job {
 /// number of calls in flight is limited (see `binding`).
 pub struct Pool {
     shared: Arc<Shared>,
-    thread_count_max: usize,
+    max_threads: usize,
 }
 
 struct Shared {
     state: Mutex<State>,
-    work_came: Condvar,
+    work_available: Condvar,
     completions: Arc<Completions>,
 }
 
@@ -37,28 +37,28 @@ struct State {
 }
 
 impl Pool {
-    pub fn new(thread_count_max: usize, completions: Arc<Completions>) -> Self {
-        let shared = Shared { state: Mutex::default(), work_came: Condvar::new(), completions };
-        Pool { shared: Arc::new(shared), thread_count_max }
+    pub fn new(max_threads: usize, completions: Arc<Completions>) -> Self {
+        let shared = Shared { state: Mutex::default(), work_available: Condvar::new(), completions };
+        Pool { shared: Arc::new(shared), max_threads }
     }
 
-    /// Queues a job. Its outcome, which may be a panic, is reported under `slot`.
-    pub fn submit(&self, slot: u32, step: Step, work: Work) {
+    /// Queues a job. Its result, which may be a panic, is reported under `slot`.
+    pub fn submit(&self, slot: u32, operation: Operation, work: Work) {
         let mut state = self.shared.lock();
-        state.queue.push_back(Job { slot, step, work });
-        if state.idle_count >= state.queue.len() || state.threads.len() >= self.thread_count_max {
+        state.queue.push_back(Job { slot, operation, work });
+        if state.idle_count >= state.queue.len() || state.threads.len() >= self.max_threads {
             drop(state);
-            self.shared.work_came.notify_one();
+            self.shared.work_available.notify_one();
             return;
         }
         let shared = self.shared.clone();
         match Builder::new().name("stratakv-io".to_owned()).spawn(move || shared.work()) {
             Ok(thread) => state.threads.push(thread),
-            // No thread could be started. If there are others, they will do the job. Otherwise it fails.
+            // Spawning failed. If other threads exist, they will run the job. Otherwise the job fails.
             Err(error) if state.threads.is_empty() => {
                 let job = state.queue.pop_back().expect("it was pushed above");
                 drop(state);
-                self.shared.completions.push(job.slot, Err(Failure::system(job.step, error)));
+                self.shared.completions.push(job.slot, Err(Failure::system(job.operation, error)));
             }
             Err(_) => {}
         }
@@ -72,10 +72,9 @@ impl Pool {
             state.queue.clear();
             std::mem::take(&mut state.threads)
         };
-        self.shared.work_came.notify_all();
+        self.shared.work_available.notify_all();
         for thread in threads {
-            // Panics of jobs are caught. An error here would be a panic of the thread's own loop, and can only be
-            // ignored.
+            // Job panics are caught, so an error here means that the worker loop itself panicked. Ignore it.
             let _ = thread.join();
         }
     }
@@ -94,14 +93,14 @@ impl Shared {
                         break job;
                     }
                     state.idle_count += 1;
-                    state = self.work_came.wait(state).unwrap_or_else(PoisonError::into_inner);
+                    state = self.work_available.wait(state).unwrap_or_else(PoisonError::into_inner);
                     state.idle_count -= 1;
                 }
             };
-            let Job { slot, step, work } = job;
-            let outcome =
-                catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(|payload| Err(Failure::panic(step, payload)));
-            self.completions.push(slot, outcome);
+            let Job { slot, operation, work } = job;
+            let result =
+                catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(|payload| Err(Failure::panic(operation, payload)));
+            self.completions.push(slot, result);
         }
     }
 
@@ -117,12 +116,12 @@ mod tests {
     use crate::completions::Completion;
     use std::sync::mpsc;
 
-    fn pool_of(thread_count_max: usize) -> (Pool, Arc<Completions>, mpsc::Receiver<()>) {
-        let (woke, wakes) = mpsc::channel();
+    fn create_pool(max_threads: usize) -> (Pool, Arc<Completions>, mpsc::Receiver<()>) {
+        let (wake_tx, wakes) = mpsc::channel();
         let completions = Arc::new(Completions::new(Box::new(move || {
-            let _ = woke.send(());
+            let _ = wake_tx.send(());
         })));
-        (Pool::new(thread_count_max, completions.clone()), completions, wakes)
+        (Pool::new(max_threads, completions.clone()), completions, wakes)
     }
 
     fn take(count: usize, completions: &Completions, wakes: &mpsc::Receiver<()>) -> Vec<Completion> {
@@ -135,30 +134,30 @@ mod tests {
     }
 
     #[test]
-    fn a_panic_is_an_outcome_and_its_thread_goes_on() {
-        let (pool, completions, wakes) = pool_of(1);
-        pool.submit(1, Step::Write, Box::new(|| panic!("on purpose")));
-        pool.submit(2, Step::Stat, Box::new(|| Ok(Answer::Number(7))));
+    fn reports_a_panic_and_keeps_the_thread_alive() {
+        let (pool, completions, wakes) = create_pool(1);
+        pool.submit(1, Operation::Write, Box::new(|| panic!("on purpose")));
+        pool.submit(2, Operation::Stat, Box::new(|| Ok(Output::Number(7))));
         let found = take(2, &completions, &wakes);
-        let failure = found[0].outcome.as_ref().err().expect("the first one failed");
+        let failure = found[0].result.as_ref().err().expect("the first one failed");
         assert_eq!((found[0].slot, failure.errno().as_str()), (1, "PANIC"));
-        assert!(matches!(found[1].outcome, Ok(Answer::Number(7))));
+        assert!(matches!(found[1].result, Ok(Output::Number(7))));
         pool.stop();
     }
 
     #[test]
-    fn as_many_run_at_once_as_there_are_threads() {
-        let (pool, completions, wakes) = pool_of(3);
+    fn runs_one_job_per_thread_concurrently() {
+        let (pool, completions, wakes) = create_pool(3);
         let barrier = Arc::new(std::sync::Barrier::new(3));
         for slot in 0..3 {
             let barrier = barrier.clone();
-            // Each job waits for the two others, so with fewer threads this would never end.
+            // Each job waits for the other two, so with fewer threads this would deadlock.
             pool.submit(
                 slot,
-                Step::Read,
+                Operation::Read,
                 Box::new(move || {
                     barrier.wait();
-                    Ok(Answer::Number(0))
+                    Ok(Output::Number(0))
                 }),
             );
         }
@@ -167,24 +166,24 @@ mod tests {
     }
 
     #[test]
-    fn stopping_waits_for_what_runs() {
-        let (pool, completions, _wakes) = pool_of(1);
-        let (begun, has_begun) = mpsc::channel();
-        let (go, may_go) = mpsc::channel();
+    fn stop_waits_for_running_jobs() {
+        let (pool, completions, _wakes) = create_pool(1);
+        let (started_tx, started_rx) = mpsc::channel();
+        let (resume_tx, resume_rx) = mpsc::channel();
         pool.submit(
             1,
-            Step::Sync,
+            Operation::Sync,
             Box::new(move || {
-                begun.send(()).unwrap();
-                may_go.recv().unwrap();
-                Ok(Answer::Number(0))
+                started_tx.send(()).unwrap();
+                resume_rx.recv().unwrap();
+                Ok(Output::Number(0))
             }),
         );
-        has_begun.recv().unwrap();
+        started_rx.recv().unwrap();
         let stopping = std::thread::spawn(move || pool.stop());
-        go.send(()).unwrap();
+        resume_tx.send(()).unwrap();
         stopping.join().unwrap();
-        let slots: Vec<u32> = completions.take().iter().map(|each| each.slot).collect();
+        let slots: Vec<u32> = completions.take().iter().map(|item| item.slot).collect();
         assert_eq!(slots, [1]);
     }
 }

@@ -1,27 +1,27 @@
-/// Bytes in the memory of JavaScript, or in a copy that was made for the call. They may be used until the outcome of
-/// the call is reported. Until then `binding` keeps the memory in place, and callers of the FileSystem interface must
-/// not touch it.
+/// A byte range in a JavaScript buffer, or in a copy that was made for the call. It is valid until the call's
+/// completion is reported. Until then `binding` pins the memory, and callers of the FileSystem interface must not touch
+/// it.
 #[derive(Clone, Copy, Debug)]
 pub struct Span {
     pub start: *mut u8,
     pub length: usize,
 }
 
-// Safe, because only one thread uses a span at a time.
+// SAFETY: only one thread uses a span at a time.
 unsafe impl Send for Span {}
 unsafe impl Sync for Span {}
 
 /// Maximum buffers in one vectored call: IOV_MAX of Linux and macOS.
 #[cfg(unix)]
-pub const VECTOR_COUNT_MAX: usize = 1024;
+pub const MAX_IOVEC_COUNT: usize = 1024;
 
 /// Maximum bytes in one call. Linux transfers at most 2^31 - 4096, and Windows accepts a 32-bit length.
-pub const TRANSFER_BYTES_MAX: usize = 1 << 30;
+pub const MAX_TRANSFER_BYTES: usize = 1 << 30;
 
 /// A position in a list of spans, which are read one after another.
 #[derive(Debug)]
 pub struct SpanCursor {
-    /// The spans that were given, without empty ones.
+    /// The non-empty input spans.
     spans: Vec<Span>,
     index: usize,
     remaining: usize,
@@ -55,7 +55,7 @@ impl SpanCursor {
         while left > 0 {
             let span = &mut self.spans[self.index];
             let taken = left.min(span.length);
-            // Safe, because the result is within the span or directly after its end.
+            // SAFETY: the result is within the span or directly after its end.
             span.start = unsafe { span.start.add(taken) };
             span.length -= taken;
             left -= taken;
@@ -65,30 +65,30 @@ impl SpanCursor {
         }
     }
 
-    /// The next buffers for one vectored call, at most `bytes_max` bytes in all.
+    /// Returns the iovecs for the next vectored call, covering at most `max_bytes` bytes in total.
     #[cfg(unix)]
-    pub fn vectors(&self, bytes_max: usize) -> Vec<libc::iovec> {
-        let mut room = bytes_max.min(TRANSFER_BYTES_MAX);
-        let mut vectors = Vec::with_capacity((self.spans.len() - self.index).min(VECTOR_COUNT_MAX));
+    pub fn iovecs(&self, max_bytes: usize) -> Vec<libc::iovec> {
+        let mut remaining_budget = max_bytes.min(MAX_TRANSFER_BYTES);
+        let mut iovecs = Vec::with_capacity((self.spans.len() - self.index).min(MAX_IOVEC_COUNT));
         for span in &self.spans[self.index..] {
-            if room == 0 || vectors.len() == VECTOR_COUNT_MAX {
+            if remaining_budget == 0 || iovecs.len() == MAX_IOVEC_COUNT {
                 break;
             }
-            let length = span.length.min(room);
-            vectors.push(libc::iovec { iov_base: span.start.cast(), iov_len: length });
-            room -= length;
+            let length = span.length.min(remaining_budget);
+            iovecs.push(libc::iovec { iov_base: span.start.cast(), iov_len: length });
+            remaining_budget -= length;
         }
-        vectors
+        iovecs
     }
 
-    /// Fills `target` with the next bytes, and moves the position after them.
+    /// Fills `target` with the next bytes, and advances the cursor past them.
     #[cfg(target_os = "linux")]
     pub fn copy_to(&mut self, target: &mut [u8]) {
         let mut filled = 0;
         while filled < target.len() {
             let span = self.spans[self.index];
             let length = span.length.min(target.len() - filled);
-            // Safe: the two cannot overlap, because the target belongs to this library.
+            // SAFETY: the two cannot overlap, because the target belongs to this library.
             unsafe { std::ptr::copy_nonoverlapping(span.start, target[filled..].as_mut_ptr(), length) };
             filled += length;
             self.advance(length);
@@ -105,17 +105,17 @@ mod tests {
     }
 
     #[test]
-    fn goes_past_whole_spans_and_parts_of_them() {
+    fn advances_across_span_boundaries() {
         let mut pieces = [vec![1, 2, 3], vec![], vec![4], vec![5, 6, 7, 8]];
         for step in 1..=8 {
             let mut cursor = cursor_over(&mut pieces);
             let mut found = Vec::new();
             while cursor.remaining() > 0 {
                 let length = step.min(cursor.remaining());
-                let vectors = cursor.vectors(length);
-                for vector in &vectors {
+                let iovecs = cursor.iovecs(length);
+                for iovec in &iovecs {
                     found.extend_from_slice(unsafe {
-                        std::slice::from_raw_parts(vector.iov_base.cast::<u8>(), vector.iov_len)
+                        std::slice::from_raw_parts(iovec.iov_base.cast::<u8>(), iovec.iov_len)
                     });
                 }
                 cursor.advance(length);
@@ -126,14 +126,14 @@ mod tests {
     }
 
     #[test]
-    fn gives_no_more_buffers_than_the_system_takes() {
+    fn limits_iovecs_to_iov_max() {
         let mut pieces: Vec<Vec<u8>> = (0..3_000).map(|index| vec![index as u8; 2]).collect();
         let mut cursor = cursor_over(&mut pieces);
         let mut counts = Vec::new();
         while cursor.remaining() > 0 {
-            let vectors = cursor.vectors(usize::MAX);
-            counts.push(vectors.len());
-            cursor.advance(vectors.iter().map(|vector| vector.iov_len).sum());
+            let iovecs = cursor.iovecs(usize::MAX);
+            counts.push(iovecs.len());
+            cursor.advance(iovecs.iter().map(|iovec| iovec.iov_len).sum());
         }
         assert_eq!(counts, [1024, 1024, 952]);
     }

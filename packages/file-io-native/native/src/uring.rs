@@ -1,5 +1,5 @@
-//! Reads, writes and syncs with io_uring. The JavaScript thread puts them into the kernel's queue itself, so no other
-//! thread has to wake up to start them. A write and its sync are two linked entries that are submitted together.
+//! Reads, writes and syncs with io_uring. The JavaScript thread pushes them to the submission queue directly, so no
+//! other thread has to wake up to start them. A write and its sync are two linked entries that are submitted together.
 
 use std::collections::VecDeque;
 use std::io;
@@ -9,31 +9,32 @@ use std::thread::{Builder, JoinHandle};
 
 use io_uring::{IoUring, Probe, opcode, squeue, types};
 
-use crate::completions::{Answer, Completions};
-use crate::failure::{Failure, Step};
+use crate::completions::{Completions, Output};
+use crate::failure::{Failure, Operation};
 use crate::open_file::{OpenFile, SyncKind};
-use crate::spans::{Span, SpanCursor, TRANSFER_BYTES_MAX};
+use crate::spans::{MAX_TRANSFER_BYTES, Span, SpanCursor};
 
 /// `user_data` of the entry that stops the reaper, the thread that waits for completions. For every other entry it is
 /// twice the index of its call, plus one for the sync that follows a write.
 const STOP: u64 = u64::MAX;
 /// Maximum time that the reaper waits before it resubmits entries that the kernel rejected for lack of memory.
-const PATIENCE_SECONDS: u64 = 1;
+const REAPER_TIMEOUT_SECONDS: u64 = 1;
 
 pub struct Ring {
     ring: IoUring,
-    ledger: Mutex<Ledger>,
+    state: Mutex<RingState>,
     completions: Arc<Completions>,
     reaper: Mutex<Option<JoinHandle<()>>>,
 }
 
 #[derive(Default)]
-struct Ledger {
+struct RingState {
     /// In-flight calls, by index.
     calls: Vec<Option<Call>>,
     /// Unused indexes.
-    free: Vec<u32>,
-    /// Indexes of calls that wait because the queues were full. Bounded by the maximum number of calls in flight.
+    free_indexes: Vec<u32>,
+    /// Indexes of calls that are waiting for space in the submission or completion queue. Bounded by the maximum number
+    /// of calls in flight.
     backlog: VecDeque<u32>,
     /// Entries in flight. Never more than the capacity of the completion queue.
     in_flight: usize,
@@ -51,26 +52,26 @@ struct Call {
     file: Arc<OpenFile>,
     offset: u64,
     request: Request,
-    /// The copy of a short write. It is kept here until the call completes, because the spans point to it.
-    _held: Option<Vec<u8>>,
-    /// The buffers of the current entry. The kernel may read this list until the entry is complete.
-    vectors: Vec<libc::iovec>,
-    read_count: usize,
-    /// Number of entries of the current step that are not complete yet.
-    awaited: u8,
+    /// The copied data of a small write. It must live until the call completes, because the spans point into it.
+    _owned_copy: Option<Vec<u8>>,
+    /// The iovecs of the current entry. The kernel may read this list until the entry is complete.
+    iovecs: Vec<libc::iovec>,
+    read_bytes: usize,
+    /// Number of completion queue entries (CQEs) that the current step is still waiting for.
+    pending_cqes: u8,
     /// Result of the read, the write or the single sync.
-    main: i32,
+    result: i32,
     /// Result of the sync that follows a write.
-    linked: Option<i32>,
+    sync_result: Option<i32>,
 }
 
-// Safe, see Span: the vectors point to the same bytes as the spans, and only the kernel uses them.
+// SAFETY (see `Span`): the iovecs point to the same bytes as the spans, and only the kernel uses them.
 unsafe impl Send for Call {}
 
 /// What follows a step of a call: another step, or completion.
 enum Next {
-    Step,
-    Done(Result<Answer, Failure>),
+    Resubmit,
+    Done(Result<Output, Failure>),
 }
 
 impl Ring {
@@ -84,41 +85,41 @@ impl Ring {
         if !needed.iter().all(|&code| probe.is_supported(code)) || !ring.params().is_feature_ext_arg() {
             return Err(io::Error::from_raw_os_error(libc::ENOSYS));
         }
-        let ring = Arc::new(Ring { ring, ledger: Mutex::default(), completions, reaper: Mutex::default() });
-        let reaped = ring.clone();
-        let reaper = Builder::new().name("stratakv-uring".to_owned()).spawn(move || reaped.reap())?;
+        let ring = Arc::new(Ring { ring, state: Mutex::default(), completions, reaper: Mutex::default() });
+        let reaper_ring = ring.clone();
+        let reaper = Builder::new().name("stratakv-uring".to_owned()).spawn(move || reaper_ring.reap())?;
         *ring.reaper.lock().unwrap_or_else(PoisonError::into_inner) = Some(reaper);
         Ok(ring)
     }
 
-    /// Starts a call. For a write, the caller must hold the file's lock shared; it is released when the write
+    /// Starts a call. For a write, the caller must hold the inode lock in shared mode; it is released when the write
     /// completes.
-    pub fn submit(&self, slot: u32, file: Arc<OpenFile>, offset: u64, request: Request, held: Option<Vec<u8>>) {
+    pub fn submit(&self, slot: u32, file: Arc<OpenFile>, offset: u64, request: Request, owned_copy: Option<Vec<u8>>) {
         let call = Call {
             slot,
             file,
             offset,
             request,
-            _held: held,
-            vectors: Vec::new(),
-            read_count: 0,
-            awaited: 0,
-            main: 0,
-            linked: None,
+            _owned_copy: owned_copy,
+            iovecs: Vec::new(),
+            read_bytes: 0,
+            pending_cqes: 0,
+            result: 0,
+            sync_result: None,
         };
-        let mut ledger = self.lock();
-        let place = ledger.keep(call);
-        self.begin(&mut ledger, place);
+        let mut state = self.lock();
+        let index = state.insert(call);
+        self.submit_step(&mut state, index);
         self.flush();
     }
 
-    /// Waits until all entries are complete. The reaper has ended when this returns.
+    /// Waits until all entries are complete. The reaper thread has exited when this returns.
     pub fn stop(&self) {
         {
-            let mut ledger = self.lock();
-            ledger.stopping = true;
+            let mut state = self.lock();
+            state.stopping = true;
             // These calls have not started, and the kernel does not use their buffers.
-            ledger.backlog.clear();
+            state.backlog.clear();
             let nop = opcode::Nop::new().build().user_data(STOP);
             while !self.push(std::slice::from_ref(&nop)) {
                 self.flush();
@@ -132,22 +133,24 @@ impl Ring {
     }
 
     /// Submits the next step of a call. If the queues are full, the call goes to the backlog instead.
-    fn begin(&self, ledger: &mut Ledger, place: u32) {
-        let room = (self.ring.params().cq_entries() as usize).saturating_sub(ledger.in_flight);
-        let call = ledger.calls[place as usize].as_mut().expect("a call is kept until it is done");
-        let entries = call.entries(place);
+    fn submit_step(&self, state: &mut RingState, index: u32) {
+        let cq_capacity = (self.ring.params().cq_entries() as usize).saturating_sub(state.in_flight);
+        let call = state.calls[index as usize].as_mut().expect("a call is kept until it is done");
+        let entries = call.entries(index);
         let count = entries.len();
-        if count > room || !(self.push(&entries) || (self.flush() && self.push(&entries))) {
-            ledger.backlog.push_back(place);
+        if count > cq_capacity || !(self.push(&entries) || (self.flush() && self.push(&entries))) {
+            state.backlog.push_back(index);
             return;
         }
-        call.awaited = count as u8;
-        ledger.in_flight += count;
+        call.pending_cqes = count as u8;
+        state.in_flight += count;
     }
 
-    /// Adds all entries to the queue or none, because linked entries must follow each other. Needs the ledger's lock.
+    /// Adds all entries to the queue or none, because linked entries must follow each other. The caller must hold the
+    /// `state` lock.
     fn push(&self, entries: &[squeue::Entry]) -> bool {
-        // Safe: because of the lock no other thread adds entries, and each call keeps its buffers until it is complete.
+        // SAFETY: because of the lock no other thread adds entries, and each call keeps its buffers until it is
+        // complete.
         unsafe { self.ring.submission_shared().push_multiple(entries) }.is_ok()
     }
 
@@ -164,80 +167,80 @@ impl Ring {
     }
 
     fn reap(&self) {
-        let patience = types::Timespec::new().sec(PATIENCE_SECONDS);
-        let arguments = types::SubmitArgs::new().timespec(&patience);
+        let timeout = types::Timespec::new().sec(REAPER_TIMEOUT_SECONDS);
+        let arguments = types::SubmitArgs::new().timespec(&timeout);
         let mut stop_seen = false;
         loop {
             // An error means a signal, a timeout, or lack of memory. The loop continues in each case.
             let _ = self.ring.submitter().submit_with_args(1, &arguments);
-            let mut ledger = self.lock();
-            // Safe, because only the reaper reads completions.
-            let found: Vec<(u64, i32)> =
+            let mut state = self.lock();
+            // SAFETY: only the reaper reads completions.
+            let cqes: Vec<(u64, i32)> =
                 unsafe { self.ring.completion_shared() }.map(|entry| (entry.user_data(), entry.result())).collect();
-            for (mark, result) in found {
-                if mark == STOP {
+            for (user_data, result) in cqes {
+                if user_data == STOP {
                     stop_seen = true;
                 } else {
-                    self.complete(&mut ledger, mark, result);
+                    self.complete(&mut state, user_data, result);
                 }
             }
-            if !ledger.stopping {
-                for _ in 0..ledger.backlog.len() {
-                    let place = ledger.backlog.pop_front().expect("backlog length was just checked");
-                    self.begin(&mut ledger, place);
+            if !state.stopping {
+                for _ in 0..state.backlog.len() {
+                    let index = state.backlog.pop_front().expect("backlog length was just checked");
+                    self.submit_step(&mut state, index);
                 }
                 self.flush();
             }
-            if stop_seen && ledger.in_flight == 0 {
+            if stop_seen && state.in_flight == 0 {
                 return;
             }
         }
     }
 
-    fn complete(&self, ledger: &mut Ledger, mark: u64, result: i32) {
-        ledger.in_flight -= 1;
-        let place = (mark >> 1) as u32;
-        let Some(call) = ledger.calls[place as usize].as_mut() else { return };
-        if mark & 1 == 0 {
-            call.main = result;
+    fn complete(&self, state: &mut RingState, user_data: u64, result: i32) {
+        state.in_flight -= 1;
+        let index = (user_data >> 1) as u32;
+        let Some(call) = state.calls[index as usize].as_mut() else { return };
+        if user_data & 1 == 0 {
+            call.result = result;
         } else {
-            call.linked = Some(result);
+            call.sync_result = Some(result);
         }
-        call.awaited -= 1;
-        if call.awaited > 0 {
+        call.pending_cqes -= 1;
+        if call.pending_cqes > 0 {
             return;
         }
-        let step = call.step();
+        let operation = call.operation();
         let next = catch_unwind(AssertUnwindSafe(|| call.next()))
-            .unwrap_or_else(|payload| Next::Done(Err(Failure::panic(step, payload))));
+            .unwrap_or_else(|payload| Next::Done(Err(Failure::panic(operation, payload))));
         match next {
-            Next::Step if !ledger.stopping => self.begin(ledger, place),
-            Next::Step => {}
-            Next::Done(outcome) => {
-                let call = ledger.calls[place as usize].take().expect("call was just accessed");
-                ledger.free.push(place);
+            Next::Resubmit if !state.stopping => self.submit_step(state, index),
+            Next::Resubmit => {}
+            Next::Done(call_result) => {
+                let call = state.calls[index as usize].take().expect("call was just accessed");
+                state.free_indexes.push(index);
                 if matches!(call.request, Request::Write(..)) {
-                    call.file.gate.leave_together();
+                    call.file.inode_lock.unlock_shared();
                 }
                 let slot = call.slot;
-                // Dropped before the outcome is reported, because the caller may then close the file, which needs the
-                // last reference to it.
+                // Dropped before the completion is reported, because the caller may then close the file, which needs
+                // the last reference to it.
                 drop(call);
-                self.completions.push(slot, outcome);
+                self.completions.push(slot, call_result);
             }
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Ledger> {
-        self.ledger.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> MutexGuard<'_, RingState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Ledger {
-    fn keep(&mut self, call: Call) -> u32 {
-        if let Some(place) = self.free.pop() {
-            self.calls[place as usize] = Some(call);
-            return place;
+impl RingState {
+    fn insert(&mut self, call: Call) -> u32 {
+        if let Some(index) = self.free_indexes.pop() {
+            self.calls[index as usize] = Some(call);
+            return index;
         }
         self.calls.push(Some(call));
         (self.calls.len() - 1) as u32
@@ -245,105 +248,104 @@ impl Ledger {
 }
 
 impl Call {
-    fn step(&self) -> Step {
+    fn operation(&self) -> Operation {
         match self.request {
-            Request::Read(_) => Step::Read,
-            Request::Write(..) => Step::Write,
-            Request::Sync(_) => Step::Sync,
+            Request::Read(_) => Operation::Read,
+            Request::Write(..) => Operation::Write,
+            Request::Sync(_) => Operation::Sync,
         }
     }
 
     /// The entries of the next step: a single one, or a write and the sync that is linked to it.
-    fn entries(&mut self, place: u32) -> Vec<squeue::Entry> {
+    fn entries(&mut self, index: u32) -> Vec<squeue::Entry> {
         use std::os::fd::AsRawFd;
-        let descriptor = types::Fd(self.file.file.as_raw_fd());
-        let mark = u64::from(place) << 1;
-        self.linked = None;
+        let fd = types::Fd(self.file.file.as_raw_fd());
+        let user_data = u64::from(index) << 1;
+        self.sync_result = None;
         match &self.request {
             Request::Read(target) => {
-                let length = (target.length - self.read_count).min(TRANSFER_BYTES_MAX);
-                // Safe, see Span: the result is within the target.
-                let start = unsafe { target.start.add(self.read_count) };
-                self.vectors = vec![libc::iovec { iov_base: start.cast(), iov_len: length }];
-                let entry = opcode::Readv::new(descriptor, self.vectors.as_ptr(), 1);
-                vec![entry.offset(self.offset + self.read_count as u64).build().user_data(mark)]
+                let length = (target.length - self.read_bytes).min(MAX_TRANSFER_BYTES);
+                // SAFETY (see `Span`): the result is within the target.
+                let start = unsafe { target.start.add(self.read_bytes) };
+                self.iovecs = vec![libc::iovec { iov_base: start.cast(), iov_len: length }];
+                let entry = opcode::Readv::new(fd, self.iovecs.as_ptr(), 1);
+                vec![entry.offset(self.offset + self.read_bytes as u64).build().user_data(user_data)]
             }
             Request::Write(cursor, sync) if cursor.remaining() > 0 => {
-                self.vectors = cursor.vectors(TRANSFER_BYTES_MAX);
-                let entry = opcode::Writev::new(descriptor, self.vectors.as_ptr(), self.vectors.len() as u32)
+                self.iovecs = cursor.iovecs(MAX_TRANSFER_BYTES);
+                let entry = opcode::Writev::new(fd, self.iovecs.as_ptr(), self.iovecs.len() as u32)
                     .offset(self.offset)
                     .build()
-                    .user_data(mark);
-                let asked_for: usize = self.vectors.iter().map(|vector| vector.iov_len).sum();
+                    .user_data(user_data);
+                let requested_bytes: usize = self.iovecs.iter().map(|iovec| iovec.iov_len).sum();
                 match sync {
-                    // A linked sync begins when the write is complete. It is cancelled if the write fails or is cut
-                    // short.
-                    Some(kind) if asked_for == cursor.remaining() => {
-                        vec![entry.flags(squeue::Flags::IO_LINK), sync_entry(descriptor, *kind).user_data(mark | 1)]
+                    // A linked sync begins when the write is complete. It is cancelled if the write fails or is short.
+                    Some(kind) if requested_bytes == cursor.remaining() => {
+                        vec![entry.flags(squeue::Flags::IO_LINK), sync_entry(fd, *kind).user_data(user_data | 1)]
                     }
                     _ => vec![entry],
                 }
             }
             Request::Write(_, sync) => {
                 let kind = sync.expect("a call without a sync would already be complete");
-                vec![sync_entry(descriptor, kind).user_data(mark | 1)]
+                vec![sync_entry(fd, kind).user_data(user_data | 1)]
             }
-            Request::Sync(kind) => vec![sync_entry(descriptor, *kind).user_data(mark)],
+            Request::Sync(kind) => vec![sync_entry(fd, *kind).user_data(user_data)],
         }
     }
 
     /// Decides the next step of the call from the results of the completed one.
     fn next(&mut self) -> Next {
-        let result = self.main;
-        let again = |code: i32| code == -libc::EINTR || code == -libc::EAGAIN;
+        let result = self.result;
+        let is_retryable = |code: i32| code == -libc::EINTR || code == -libc::EAGAIN;
         match &mut self.request {
             Request::Read(target) => {
-                if again(result) {
-                    return Next::Step;
+                if is_retryable(result) {
+                    return Next::Resubmit;
                 }
                 if result < 0 {
-                    return Next::Done(Err(Failure::code(Step::Read, -result)));
+                    return Next::Done(Err(Failure::code(Operation::Read, -result)));
                 }
-                self.read_count += result as usize;
-                // Only 0 bytes mean the end of the file.
-                if result == 0 || self.read_count == target.length {
-                    return Next::Done(Ok(Answer::Number(self.read_count as u64)));
+                self.read_bytes += result as usize;
+                // A short read does not imply EOF; only a result of 0 does.
+                if result == 0 || self.read_bytes == target.length {
+                    return Next::Done(Ok(Output::Number(self.read_bytes as u64)));
                 }
-                Next::Step
+                Next::Resubmit
             }
             Request::Write(cursor, sync) => {
                 if cursor.remaining() > 0 {
-                    if again(result) {
-                        return Next::Step;
+                    if is_retryable(result) {
+                        return Next::Resubmit;
                     }
                     // The system wrote nothing and reported no error. Retrying could loop forever.
                     let code = if result == 0 { libc::EIO } else { -result };
                     if result <= 0 {
-                        return Next::Done(Err(Failure::code(Step::Write, code)));
+                        return Next::Done(Err(Failure::code(Operation::Write, code)));
                     }
                     cursor.advance(result as usize);
                     self.offset += result as u64;
                     if cursor.remaining() > 0 {
-                        return Next::Step;
+                        return Next::Resubmit;
                     }
                 }
-                match (sync, self.linked) {
-                    (None, _) | (Some(_), Some(0)) => Next::Done(Ok(Answer::Number(0))),
+                match (sync, self.sync_result) {
+                    (None, _) | (Some(_), Some(0)) => Next::Done(Ok(Output::Number(0))),
                     // The write needed several steps, and the sync was not part of the last one.
-                    (Some(_), None) => Next::Step,
-                    (Some(_), Some(code)) if again(code) || code == -libc::ECANCELED => Next::Step,
-                    (Some(_), Some(code)) => Next::Done(Err(Failure::code(Step::Sync, -code))),
+                    (Some(_), None) => Next::Resubmit,
+                    (Some(_), Some(code)) if is_retryable(code) || code == -libc::ECANCELED => Next::Resubmit,
+                    (Some(_), Some(code)) => Next::Done(Err(Failure::code(Operation::Sync, -code))),
                 }
             }
-            Request::Sync(_) if again(result) => Next::Step,
-            Request::Sync(_) if result < 0 => Next::Done(Err(Failure::code(Step::Sync, -result))),
-            Request::Sync(_) => Next::Done(Ok(Answer::Number(0))),
+            Request::Sync(_) if is_retryable(result) => Next::Resubmit,
+            Request::Sync(_) if result < 0 => Next::Done(Err(Failure::code(Operation::Sync, -result))),
+            Request::Sync(_) => Next::Done(Ok(Output::Number(0))),
         }
     }
 }
 
-fn sync_entry(descriptor: types::Fd, kind: SyncKind) -> squeue::Entry {
-    let entry = opcode::Fsync::new(descriptor);
+fn sync_entry(fd: types::Fd, kind: SyncKind) -> squeue::Entry {
+    let entry = opcode::Fsync::new(fd);
     match kind {
         SyncKind::Data => entry.flags(types::FsyncFlags::DATASYNC).build(),
         SyncKind::All => entry.build(),

@@ -12,24 +12,27 @@ import { TreeLoad } from './tree-load.ts'
 export interface AdaptiveThresholds {
   /** Throttling starts at this compaction backlog, measured in L0 files. Pending work at deeper levels is included. */
   readonly throttleStartFiles: number
-  /** The policy lets L0 grow to about this many files. Must be below the engine's write-stop trigger. */
+  /** Target peak L0 file count. Must be below the engine's write-stop trigger. */
   readonly maxLevel0Files: number
 }
 
 const unlimited = Number.POSITIVE_INFINITY
-/** Lowest limit, as in TiKV. */
+/** Minimum write rate limit, as in TiKV. */
 const minBytesPerSecond = 16 * 1024
 /**
- * The limit starts to drop half a file below `maxLevel0Files` and reaches its minimum ratio this many files later, just
- * before the engine would stop writes.
+ * Width of the slowdown ramp, in L0 files. The limit starts to drop half a file below `maxLevel0Files`, and reaches
+ * `minSlowdownRatio` this many files later, just before the engine would stop writes.
  */
 const slowdownFiles = 2
 const minSlowdownRatio = 0.08
-/** The backlog is small when it is below this fraction of the throttling threshold. */
+/** Fraction of the throttling threshold below which the backlog counts as small. */
 const smallBacklogRatio = 0.75
-/** While the backlog stays small, compaction has spare capacity, so the limit grows by this fraction per second. */
+/**
+ * Fraction by which the limit grows per second while the backlog stays small, which means that compaction has spare
+ * capacity.
+ */
 const growthPerSecond = 0.03
-/** A change of the limit by this factor is reported as a step. */
+/** Minimum factor by which the limit must change for the change to be reported. */
 const notableChange = 1.25
 
 interface Tree {
@@ -43,8 +46,9 @@ const adaptiveThresholdsCheck = is.object<AdaptiveThresholds>({
 })
 
 /**
- * Limits client writes to the measured compaction throughput, adjusted so that L0 is just at its target size when
- * compaction reaches it. Both are measured, so the policy needs no knowledge of the disk or the shape of the tree.
+ * Limits client writes to the measured compaction throughput, with a correction that makes L0 peak at its target file
+ * count just before each L0 compaction. Throughput and peak are both measured, so the policy needs no knowledge of the
+ * disk or the shape of the LSM tree.
  *
  * L0 is allowed to get fairly full, because LevelDB and RocksDB do less work per file when they compact many L0 files
  * together.

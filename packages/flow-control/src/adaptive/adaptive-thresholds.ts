@@ -5,9 +5,10 @@ import type { AdaptiveThresholds } from './adaptive-policy.ts'
 const throttleStartRatio = 0.6
 
 /**
- * Thresholds for an engine: at most `maxLevel0Files` L0 files, and two fewer than the engine's write-stop trigger.
- * Every file matters, because LevelDB does less work per file the more L0 files it compacts together. LevelDB's
- * slowdown trigger is lower, but costs only a millisecond per write batch.
+ * Derives the adaptive policy's thresholds for an engine. The L0 target is at most `maxLevel0Files`, and at least two
+ * below the engine's write-stop trigger. It is kept as high as possible, because LevelDB does less work per file the
+ * more L0 files it compacts together. LevelDB's lower slowdown trigger is ignored, because it costs only a millisecond
+ * per write batch.
  */
 export function adaptiveThresholds(maxLevel0Files: number, stallThresholds: WriteStallThresholds): AdaptiveThresholds {
   checkArgument('maxLevel0Files', maxLevel0Files, is.anyNumber)

@@ -21,12 +21,12 @@ export class ClientDemand {
     if (ms > 0) this.bytesPerSecond += ((chargedBytes * 1000) / ms - this.bytesPerSecond) * Math.min(1, ms / windowMs)
   }
 
-  /** True if no client has written for some time: the store has only followers, or is unused. */
+  /** True if no client has written for `idleMs`, for example because the store has only followers. */
   get isIdle(): boolean {
     return this.#at !== undefined && this.#at - this.#writtenAt > idleMs
   }
 
-  /** True when no client had to wait for some time. */
+  /** True if no write was delayed or rejected in the last `idleMs`, so the limit satisfies the demand. */
   get isMet(): boolean {
     return this.#at !== undefined && this.#at - this.#limitReachedAt > idleMs
   }

@@ -8,21 +8,27 @@ interface Mark {
   readonly drainedBytes: number
 }
 
-/** An estimate covers whole L0 compactions: at least two, and at least `minWindowMs`. */
+/**
+ * Bounds of the estimation window. It covers whole L0 compactions: at least two (three samples), and at least
+ * `minWindowMs`.
+ */
 const minMarkCount = 3
 const minWindowMs = 30_000
 const maxWindowMs = 300_000
-/** A shorter measurement is not meaningful. */
+/** Minimum busy time that the samples must span before a throughput is reported. */
 const minBusyMs = 5_000
 /** Compaction throughput is assumed to be at least this fraction of the client write rate. */
 const minDrainedRatio = 0.7
-/** A compaction is overdue if the throughput up to now is lower than before by this factor. */
+/**
+ * Caps the estimate at this multiple of the throughput measured up to now, so that an overdue compaction lowers the
+ * estimate.
+ */
 const overdueFactor = 2
 
 /**
- * Measures the write throughput that one LSM tree can sustain. The backlog is measured in L0 files: pending work at all
- * levels is converted to that unit. So it grows smoothly while clients write and shrinks while compaction runs,
- * although the file count itself changes in large steps.
+ * Estimates the write throughput that one LSM tree's compaction can sustain. The backlog is expressed in L0 files, with
+ * the pending work at all levels converted to that unit. It therefore grows smoothly while clients write and shrinks
+ * while compaction runs, whereas the actual file count changes in large jumps.
  */
 export class TreeLoad {
   /** Files at level 0. */
@@ -37,11 +43,17 @@ export class TreeLoad {
   /** Client bytes per new L0 file; 0 until measured. */
   #bytesPerFile = 0
   #bytesSinceFile = 0
-  /** False until the first file arrives. It is unknown how much of that file was written earlier. */
+  /**
+   * False until the first new L0 file appears. That file is excluded from `bytesPerFile`, because part of it may have
+   * been written before measuring began.
+   */
   #hasSeenFile = false
-  /** Bytes that compaction has to write for each file that arrives at level 0. 0 until that is known. */
+  /** Bytes that compaction must write for each new L0 file; 0 until measured. */
   #workPerFile = 0
-  /** Files at level 0 that are not in the estimate of pending bytes yet. Engines count them when there are enough for a compaction. */
+  /**
+   * L0 files that the engine's pending compaction bytes do not include yet. Engines count L0 files only once there are
+   * enough to trigger a compaction.
+   */
   #uncountedFiles = 0
   #pendingBytes: number | undefined
   #allPendingBytes = 0
@@ -49,26 +61,33 @@ export class TreeLoad {
   #at: Instant | undefined
   /** Time during which compaction was saturated. */
   #busyMs = 0
-  /** Client bytes written during that time. */
+  /** Client bytes written during `busyMs`. */
   #chargedBytes = 0
-  /** Compaction progress during that time, in client bytes. */
+  /** Compaction progress during `busyMs`, in client bytes. */
   #drainedBytes = 0
   /** Oldest first. */
   readonly #marks: Mark[] = [{ busyMs: 0, chargedBytes: 0, drainedBytes: 0 }]
 
   /**
-   * With a backlog below `busyFromFiles`, compaction may be idle, so its throughput then does not show its capacity.
+   * @param busyThresholdFiles the backlog at which compaction is assumed to be saturated. Below it, compaction may be
+   * idle, so its throughput does not reflect its capacity
    */
   constructor(busyFromFiles: number) {
     this.#busyFromFiles = busyFromFiles
   }
 
-  /** Files at level 0, and the part of the next one that is in the memtable. So the number does not jump when a file arrives. */
+  /**
+   * The L0 file count, plus the fraction of the next file that is in the memtable. Unlike the plain count, it does not
+   * jump at a flush.
+   */
   get filledFiles(): number {
     return this.level0Files + (this.#bytesPerFile === 0 ? 0 : Math.min(1, this.#bytesSinceFile / this.#bytesPerFile))
   }
 
-  /** `isLimited`: clients are being throttled, so any idle time of compaction counts too. */
+  /**
+   * Updates the estimate. `isLimited` is true while clients are throttled; that time counts as busy even if compaction
+   * is idle.
+   */
   observe(
     { now, chargedBytes, isDeletingRange }: Pick<FlowObservation, 'now' | 'chargedBytes' | 'isDeletingRange'>,
     { level0Files, pendingCompactionBytes }: CompactionBacklog,
@@ -103,8 +122,8 @@ export class TreeLoad {
   /**
    * Compaction throughput in client bytes per second; `undefined` until measured.
    *
-   * A long compaction shows its result only when it finishes, so this is measured between the ends of compactions. If
-   * the current one takes longer than earlier ones, the estimate is lowered.
+   * A long compaction reduces the backlog only when it finishes, so the throughput is measured between the ends of
+   * compactions. If the running compaction takes much longer than earlier ones, the estimate is lowered.
    */
   get drainedBytesPerSecond(): number | undefined {
     const [first, last] = [this.#marks[0]!, this.#marks.at(-1)!]
@@ -156,8 +175,8 @@ export class TreeLoad {
 function speedBetween(from: Mark, to: Mark): number {
   const chargedBytes = to.chargedBytes - from.chargedBytes
   const drainedBytes = to.drainedBytes - from.drainedBytes
-  // The engine accepted all charged bytes. If the backlog grew by as much, most of it is work that deeper levels can
-  // defer.
+  // Apply a floor, because the engine did accept all charged bytes. If the backlog grew by as much, most of that
+  // growth is work that deeper levels can defer.
   return (Math.max(chargedBytes * minDrainedRatio, drainedBytes) / (to.busyMs - from.busyMs)) * 1000
 }
 

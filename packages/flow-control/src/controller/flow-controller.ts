@@ -27,7 +27,7 @@ import {
 import { flowMetrics } from './flow-metrics.ts'
 import { rejectionFor, WriteRateLimiter } from './write-rate-limiter.ts'
 
-/** A policy step, with the resulting limits. */
+/** A policy action, with the resulting limits. */
 export interface RecordedFlowStep extends FlowStep {
   /** Wall clock, milliseconds since the Unix epoch. */
   readonly unixMs: number
@@ -41,15 +41,15 @@ export interface FlowControllerDeps {
   readonly random: Random
   /** Default: none. */
   readonly telemetry?: Telemetry
-  /** Called for each step. Must not throw. */
+  /** Called for each policy action. Must not throw. */
   readonly onStep?: (step: RecordedFlowStep) => void
 }
 
-/** A write that waits longer than this is rejected, which releases its latches. */
+/** Maximum time that a write may wait for the rate limiter. After that it is rejected, which releases its latches. */
 const maxWaitMs = 1_000
 /**
- * Once writes have been queuing for {@link standingAfterMs} (a standing queue), commands are rejected if the wait
- * exceeds this.
+ * Maximum wait under sustained overload, that is, once writes have been queuing for {@link overloadAfterMs}. Commands
+ * that would wait longer are rejected.
  */
 const standingWaitMs = 100
 const standingAfterMs = 1_000
@@ -78,7 +78,7 @@ export class FlowController implements WriteAdmission {
   #policy: FlowPolicy | undefined
   #limits: FlowLimits = noLimits
   #writtenBytes = 0
-  /** Since the last observation. */
+  /** Bytes charged since the last observation. */
   #chargedBytes = 0
   #wasLimitReached = false
   /** Last time at which a write did not have to wait. */
@@ -87,7 +87,7 @@ export class FlowController implements WriteAdmission {
   #bytesSinceReport = 0
   #timer: Timer | undefined
 
-  /** `policy`: `undefined` lets every write through. */
+  /** @param policy the initial policy; `undefined` disables flow control */
   constructor(deps: FlowControllerDeps, policy: FlowPolicy | undefined) {
     checkArgument('deps', deps, flowControllerDepsCheck)
     if (policy !== undefined) checkArgument('policy', policy, flowPolicyCheck)
@@ -100,7 +100,7 @@ export class FlowController implements WriteAdmission {
     this.#schedule()
   }
 
-  /** May be replaced while writes wait. A new policy begins without limits. */
+  /** The active policy. It may be replaced while writes are waiting. A new policy starts without limits. */
   get policy(): FlowPolicy | undefined {
     return this.#policy
   }
@@ -126,7 +126,7 @@ export class FlowController implements WriteAdmission {
     return this.#limits
   }
 
-  /** Bytes that were charged since the start, less those that were refunded. */
+  /** Total bytes charged since the controller was created, minus refunds. */
   get writtenBytes(): number {
     return this.#writtenBytes + this.#chargedBytes
   }
@@ -136,7 +136,7 @@ export class FlowController implements WriteAdmission {
     return this.#deps.signals.backlogs()
   }
 
-  /** The last 1,000 steps, oldest first. */
+  /** The last 1,000 policy actions, oldest first. */
   get steps(): readonly RecordedFlowStep[] {
     return this.#steps
   }

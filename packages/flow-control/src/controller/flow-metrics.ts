@@ -5,7 +5,7 @@ import type { FlowLimits, FlowStep } from '../flow-policy.ts'
 const fixedPoint = 1e7
 
 export interface FlowMetrics {
-  /** `writtenBytesPerSecond` counts what clients were charged. */
+  /** Updates the gauges. `writtenBytesPerSecond` is the rate of bytes charged to clients. */
   report(backlogs: readonly CompactionBacklog[], limits: FlowLimits, writtenBytesPerSecond: number): void
   count(step: FlowStep): void
 }
@@ -25,7 +25,11 @@ export function flowMetrics(telemetry: Telemetry): FlowMetrics {
     help: 'Fraction of commands rejected at random, times 10^7',
   })
   const level0Files = telemetry.gauge({ name: 'tikv_scheduler_l0', help: 'Files at level 0', labels: ['cf'] })
-  const memtables = telemetry.gauge({ name: 'tikv_scheduler_memtable', help: 'Waiting memtables', labels: ['cf'] })
+  const memtables = telemetry.gauge({
+    name: 'tikv_scheduler_memtable',
+    help: 'Immutable memtables waiting to be flushed',
+    labels: ['cf'],
+  })
   const pendingBytes = telemetry.gauge({
     name: 'tikv_scheduler_pending_compaction_bytes',
     help: 'Binary logarithm of the bytes that compaction has to rewrite, times 10^7',

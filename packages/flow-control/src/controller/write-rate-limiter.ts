@@ -1,7 +1,7 @@
 import type { AdmissionRejection, Clock, Instant, MaybePromise, Timer } from '@stratakv/core'
 
 export interface WriteRateLimiterOptions {
-  /** A write is rejected instead of waiting longer than this. It keeps its latches while it waits. */
+  /** Maximum time that a write may wait before it is rejected. The write holds its latches while it waits. */
   readonly maxWaitMs: number
 }
 
@@ -21,7 +21,10 @@ export function rejectionFor(waitMs: number): AdmissionRejection {
   return { retryAfterMs: Math.min(maxRetryAfterMs, Math.ceil(waitMs)) }
 }
 
-/** Burst allowance after an idle period, as time at the current rate. Timers are no more precise than this. */
+/**
+ * Bucket capacity, expressed as time at the current rate. It allows a small burst after an idle period, and absorbs
+ * timer imprecision.
+ */
 const burstMs = 20
 
 /**

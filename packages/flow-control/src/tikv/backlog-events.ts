@@ -8,7 +8,7 @@ export type BacklogEvent =
 
 type Seen = Pick<FlowObservation, 'backlogs' | 'isDeletingRange'>
 
-/** A tree is named by the first of its column families. */
+/** The name of an LSM tree, which is the name of its first column family. */
 export function treeName(tree: CompactionBacklog): string {
   return tree.columnFamilies[0]!
 }
@@ -20,8 +20,8 @@ export function treeName(tree: CompactionBacklog): string {
 export function backlogEvents(before: Seen | undefined, after: Seen): BacklogEvent[] {
   const wasDeletingRange = before?.isDeletingRange ?? false
   const events: BacklogEvent[] = []
-  // A range deletion makes the backlog jump. Its events enclose the jump, so that the jump is not attributed to
-  // clients.
+  // A range deletion makes the backlog jump. Its begin and end events are placed around the other events, so that the
+  // jump is not attributed to clients.
   if (after.isDeletingRange && !wasDeletingRange) events.push({ type: 'range-deletion-begins' })
   for (const tree of after.backlogs) {
     const old = before?.backlogs.find((other) => treeName(other) === treeName(tree))
@@ -32,7 +32,7 @@ export function backlogEvents(before: Seen | undefined, after: Seen): BacklogEve
 }
 
 function* treeEvents(before: CompactionBacklog, tree: CompactionBacklog): Generator<BacklogEvent> {
-  // A compaction can hide the new file at level 0, but then there is still one memtable less.
+  // A concurrent compaction can mask the new L0 file, so a drop in the memtable count also indicates a flush.
   if (tree.level0Files > before.level0Files || tree.waitingMemtables < before.waitingMemtables) {
     yield { type: 'flush', tree }
   }

@@ -5,7 +5,7 @@ import { Smoother, type SmootherOptions } from './smoother.ts'
 export class BacklogWindows {
   readonly #options: SmootherOptions
   readonly #windows = new Map<string, Smoother>()
-  /** Trees whose backlog is no longer left over from before a restart. */
+  /** Trees that have passed the startup check; see `isPastStartup`. */
   readonly #started = new Set<string>()
 
   constructor(options: SmootherOptions) {
@@ -19,8 +19,9 @@ export class BacklogWindows {
   }
 
   /**
-   * False until the tree has been below the threshold once, or its backlog is growing. After a restart the backlog can
-   * be high before any client has written, and a limit based on the measured write rate would be tiny.
+   * False until the tree's backlog has been below the threshold once, or is growing. No throttling happens before that,
+   * because after a restart the backlog can be high before any client has written, and a limit based on the measured
+   * write rate would be tiny.
    */
   hasStarted(tree: string, threshold: number, now: Instant): boolean {
     if (this.#started.has(tree)) return true

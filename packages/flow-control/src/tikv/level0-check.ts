@@ -6,12 +6,15 @@ import { maxBytesPerSecond, type SpeedLimit } from './speed-limit.ts'
 import type { WriteFlow } from './write-flow.ts'
 
 const slowdown = 0.8
-/** Another tree takes over the limit only with this many more files, to avoid flapping. */
+/**
+ * Number of additional L0 files that another tree must have before it takes control of the limit. The margin avoids
+ * flapping.
+ */
 const takeOverFileCount = 4
 
 /**
- * Lowers the speed limit at each flush or compaction that leaves too many L0 files, and lifts it at the first that does
- * not.
+ * Lowers the speed limit at each flush or compaction that leaves L0 above the threshold, and removes the limit as soon
+ * as one leaves L0 at or below it.
  */
 export class Level0Check {
   readonly #limit: SpeedLimit
@@ -50,7 +53,8 @@ export class Level0Check {
       return limit.begin('init', tree, this.#nextBytesPerSecond || this.#flow.usualBytesPerSecond, cause)
     }
     if (!limit.isOn) return []
-    // TiKV lets this exceed the maximum limit, after which every new limit is lifted as soon as it starts.
+    // Cap the next limit. TiKV does not, so its value can exceed the maximum, after which every new limit is lifted as
+    // soon as it starts.
     this.#nextBytesPerSecond = Math.min(limit.bytesPerSecond / slowdown, maxBytesPerSecond)
     return limit.change(tree, Number.POSITIVE_INFINITY, `${count} files at level 0, not more than ${threshold}`)
   }

@@ -5,20 +5,26 @@ import type { FlowThresholds } from '../thresholds.ts'
 import { treeName } from './backlog-events.ts'
 import { BacklogWindows } from './backlog-windows.ts'
 
-/** Weight of the previous discard ratio in the new one. The estimate of pending bytes is noisy. */
+/**
+ * Weight of the previous discard ratio in the exponential moving average, which smooths the noisy estimate of pending
+ * bytes.
+ */
 const inertia = 0.6
 const maxInitialRatio = 0.01
-/** The ratio is truncated to ten-millionths, so that a decaying one reaches 0. */
+/** Fixed-point scale of the discard ratio. Truncating to it lets a decaying ratio reach 0. */
 const ratioUnits = 10_000_000
 
 /**
- * The estimate varies by orders of magnitude, so its logarithm is used. The logarithm of 0 would make every average
- * infinite.
+ * Pending bytes vary by orders of magnitude, so they are compared on a log scale. The input is clamped to 1, because
+ * log2(0) would make every average infinite.
  */
 const scaled = (bytes: number) => Math.log2(Math.max(bytes, 1))
 const softLimit = (thresholds: FlowThresholds) => scaled(thresholds.softPendingCompactionBytesLimit)
 
-/** Rejects a fraction of commands: none below the soft limit of pending compaction bytes, all at the hard limit. */
+/**
+ * Computes the discard ratio from the pending compaction bytes. It is 0 below the soft limit and rises to 1 at the hard
+ * limit.
+ */
 export class PendingBytesCheck {
   readonly #bytes = new BacklogWindows({ capacity: 1024, minTrendSpanMs: 60_000 })
   /**
@@ -82,9 +88,10 @@ export class PendingBytesCheck {
   }
 
   /**
-   * TiKV compares with the average from before the deletion instead. That can be 0, and the tree would then be exempt
-   * forever. The current value alone is not enough either: while the average is still high, commands would be rejected
-   * because of the deletion.
+   * True if both the current and the average pending bytes are below the soft limit, which ends a tree's exemption. The
+   * current value alone is not enough, because commands would be rejected while the deletion still inflates the
+   * average. TiKV instead compares with the average from before the deletion; that can be 0, and the tree would then be
+   * exempt forever.
    */
   #isBelow(backlog: CompactionBacklog, soft: number): boolean {
     return scaled(backlog.pendingCompactionBytes) < soft && this.#bytes.of(treeName(backlog)).average < soft

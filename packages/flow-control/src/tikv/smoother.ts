@@ -3,15 +3,18 @@ import type { Instant } from '@stratakv/core'
 export type Trend = 'increasing' | 'decreasing' | 'none'
 
 export interface SmootherOptions {
-  /** Maximum number of records; the oldest is dropped beyond it. */
+  /** Maximum number of samples. When the window is full, the oldest sample is dropped. */
   readonly capacity: number
-  /** No trend is seen in records that cover less time. Default 0. */
+  /** Minimum time span of the samples; below it, `trend()` returns `'none'`. Default: 0. */
   readonly minTrendSpanMs?: number
 }
 
-/** Older records are dropped, except for the last two. */
+/** Maximum age of a sample. Older samples are dropped, except that the last two are always kept. */
 const staleMs = 300_000
-/** A smaller difference between two averages is no trend. In the unit of the records. */
+/**
+ * Difference between the two half-window averages that must be exceeded to count as a trend, in the unit of the
+ * samples.
+ */
 const trendTolerance = 2
 
 /** A sliding window of samples of one value. All statistics are 0 while it is empty. */

@@ -33,7 +33,10 @@ export class SpeedLimit {
     return this.#isFromMemtables
   }
 
-  /** Sets the first limit. Without a measured flow of writes (0) there is none. */
+  /**
+   * Activates the limit. Does nothing if `bytesPerSecond` is 0, which means that no write flow has been measured, or is
+   * above the maximum.
+   */
   begin(action: 'init' | 'memtable_init', tree: string, bytesPerSecond: number, cause: string): FlowStep[] {
     if (bytesPerSecond === 0 || bytesPerSecond > maxBytesPerSecond) return []
     this.#bytesPerSecond = Math.max(bytesPerSecond, minBytesPerSecond)
@@ -49,7 +52,7 @@ export class SpeedLimit {
     return { action: 'change_throttle_cf', cause, cf: tree }
   }
 
-  /** Changes a limit that is on. `Infinity` ends it. */
+  /** Changes an active limit. A value above the maximum, such as `Infinity`, removes the limit. */
   change(tree: string, bytesPerSecond: number, cause: string): FlowStep[] {
     const before = this.#bytesPerSecond
     if (bytesPerSecond > maxBytesPerSecond) {

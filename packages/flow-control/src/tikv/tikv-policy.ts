@@ -9,7 +9,9 @@ import { SpeedLimit } from './speed-limit.ts'
 import { WriteFlow } from './write-flow.ts'
 
 export interface TikvPolicy extends FlowPolicy {
-  /** May be replaced at any time. New ones take effect at the next flush or compaction. @throws FlowThresholdError */
+  /**
+   * May be replaced at any time. New thresholds take effect at the next flush or compaction. @throws FlowThresholdError
+   */
   thresholds: FlowThresholds
 }
 
@@ -21,8 +23,9 @@ const optionsCheck = is.options<Partial<FlowThresholds>>({
 })
 
 /**
- * The flow controller of TiKV 6.1, without its bugs. Too many full memtables or files at level 0 limit the bytes per
- * second, in steps. Too many pending bytes reject a fraction of commands.
+ * Creates a policy that follows the flow controller of TiKV 6.1, with the few fixes that are noted in the code. Too
+ * many immutable memtables or L0 files activate a write rate limit, which is adjusted in steps. Too many pending
+ * compaction bytes cause a fraction of commands to be rejected.
  *
  * @throws FlowThresholdError
  */
@@ -91,7 +94,10 @@ class EventDrivenPolicy implements TikvPolicy {
     }
   }
 
-  /** Only an event can lift a limit. An idle engine has no events, so the limit would outlive the backlog. */
+  /**
+   * Removes the limits of an idle engine. Limits are otherwise lifted only by flush and compaction events, so they
+   * would outlive the backlog.
+   */
   #releaseIdle(backlogs: readonly CompactionBacklog[]): FlowStep[] {
     const [first] = backlogs
     if (first === undefined || backlogs.some((backlog) => this.#isTooMuch(backlog))) return []

@@ -1,6 +1,6 @@
 import type { Clock, Instant } from '@stratakv/core'
 
-/** Shorter waits are skipped, so that a small burst passes immediately. */
+/** Burst allowance: a caller whose wait would be at most this long proceeds immediately. */
 const burstMs = 50
 
 /** A rate limiter shared by all callers. Each caller waits until the previously granted bytes have been consumed. */

@@ -103,7 +103,7 @@ const validOptions = is.object<GrpcTransportOptions>({
   maxBackoffMs: nonNegative,
 })
 
-/** A stream that stayed open this long was healthy, so its loss is reported as a new failure. */
+/** Minimum lifetime of a stream that counts as healthy. The loss of such a stream is reported as a new failure. */
 const steadyMs = 1000
 
 /**
@@ -235,10 +235,10 @@ export class GrpcTransport implements Transport {
           this.#droppedCount += count
         },
         onDown: (error, openMs, isFirst) => {
-          // A store that restarts twice in quick succession is reported twice; one that closes every stream
-          // immediately is not.
+          // Report each restart of a store, even in quick succession, but rate-limit reports for a store that closes
+          // every stream immediately.
           if (openMs >= steadyMs) this.#failedAt.delete(to)
-          // A new store registers with PD shortly before it starts listening.
+          // The first failure may be transient: a new store registers with PD shortly before it starts listening.
           this.#reportFailure(to, error, isFirst && openMs === 0 && isUnavailable(error))
         },
       },

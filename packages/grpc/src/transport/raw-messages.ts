@@ -36,7 +36,7 @@ function encodeFields(fields: readonly (readonly [number: number, value: Uint8Ar
 }
 
 /**
- * Calls `take` with every length-delimited field and skips all others. Values are views of `bytes`. @throws
+ * Calls `onField` with every length-delimited field and skips all others. Values are views of `bytes`. @throws
  * RpcStatusError INTERNAL
  */
 function decodeFields(
@@ -97,7 +97,10 @@ export interface RawSnapshotChunk {
   readonly data?: Uint8Array
 }
 
-/** The last chunk of every snapshot. A cancelled call can look like one that has ended, so a snapshot without this chunk is incomplete. */
+/**
+ * End marker: the last chunk of every snapshot. A cancelled call can look like a normal end of stream, so a snapshot
+ * without this marker is incomplete.
+ */
 export const endOfSnapshot: RawSnapshotChunk = {}
 
 const snapshotChunk: MessageCodec<RawSnapshotChunk> = {

@@ -23,8 +23,8 @@ export interface SnapshotToSend {
 }
 
 /**
- * Sends one snapshot in one call, subject to backpressure and `rate`. Resolves to a success outcome once the receiver
- * has acknowledged the whole snapshot, and otherwise to the kind of failure.
+ * Sends one snapshot in one call, subject to backpressure and `rateLimiter`. Resolves to a success outcome once the
+ * receiver has acknowledged the whole snapshot, and otherwise to the kind of failure.
  */
 export function sendSnapshot(
   { rpc, clock }: { readonly rpc: Rpc; readonly clock: Clock },

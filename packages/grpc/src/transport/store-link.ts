@@ -22,8 +22,8 @@ export interface StoreLinkDeps {
   readonly onSent: (count: number) => void
   readonly onDropped: (count: number) => void
   /**
-   * Called when the link goes down after being open for `openMs`. Messages are dropped until it is up again. `isFirst`
-   * marks the first failure since the link was last healthy.
+   * Called when the link goes down after being open for `openMs`. Messages are dropped until it is up again.
+   * `isFirstFailure` marks the first failure since the link was last healthy.
    */
   readonly onDown: (error: Error, openMs: number, isFirst: boolean) => void
 }
@@ -43,8 +43,8 @@ const minRetryIntervalMs = 100
 type BatchStream = RpcCallStream<readonly Uint8Array[], Uint8Array>
 
 /**
- * Sends messages to one other store, opening a stream for the first one. After a failure it backs off and drops
- * messages immediately. The queue is bounded in count and bytes; further messages are dropped.
+ * Sends Raft messages to one other store over a lazily opened stream. After a failure it backs off, and drops all
+ * messages during the backoff. The queue is bounded in count and bytes; messages that do not fit are dropped.
  */
 export class StoreLink {
   readonly #deps: StoreLinkDeps
@@ -203,7 +203,7 @@ export class StoreLink {
   }
 }
 
-/** A slow handshake delays only this link. */
+/** Timeout of the store handshake. It can be generous, because a slow handshake delays only one link. */
 const handshakeTimeoutMs = 5000
 
 /**

@@ -37,7 +37,7 @@ export function* commitKey(
     throw new CommitTsExpiredError(startTs, commitTs, decodeKey(key), lock.minCommitTs)
   }
   const write = createWrite(writeKindOf(lock.kind), startTs, lock.shortValue)
-  // The record is new, so garbage collection cannot have removed it before, and it needs no fence.
+  // The record is new, so GC cannot have removed it earlier, and it needs no GC fence.
   txn.putWrite(key, commitTs, lock.rollbackTs.includes(commitTs) ? withOverlappedRollback(write, undefined) : write)
   txn.unlock(key)
   return 'committed'

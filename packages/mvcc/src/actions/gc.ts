@@ -12,8 +12,8 @@ export interface GcOutcome {
 }
 
 /**
- * Removes the versions of one key that no reader at or above `safePoint` can see. Locks older than the safe
- * point must have been resolved before.
+ * Removes the versions of one key that no reader at or above `safePoint` can see. Locks older than the safe point must
+ * have been resolved before.
  *
  * Only records at or below the safe point are considered, from new to old:
  * - Records of kind `lock` and `rollback` are removed.
@@ -21,7 +21,7 @@ export interface GcOutcome {
  * - If the newest is a delete instead, it is removed too, but last: until then it hides the older versions.
  *
  * @param key encoded
- * @param maxWriteBytes stop when the changes in `txn` reach this size. The delete mentioned above then stays
+ * @param maxWriteBytes stop when the changes in `txn` reach this size. A newest delete record is then kept
  */
 export function* gcKey(
   reader: MvccReader,

@@ -78,14 +78,15 @@ export function* acquirePessimisticLock(
   checkArgument('mustNotExist', mustNotExist, is.boolean)
   const { startTs, forUpdateTs, returns, locksOnlyIfExists = false } = properties
   const needsData = mustNotExist || locksOnlyIfExists || returns !== 'nothing'
-  // Returning data counts as a read at `forUpdateTs`: no calculated commit may appear below it later.
+  // Returning data counts as a read at `forUpdateTs`, so later async or one-phase commits must be above it.
   if (needsData) timestamps.updateMaxTs(forUpdateTs)
 
   const present = yield* wait(reader.loadLock(key))
   if (present !== undefined) {
     if (present.startTs !== startTs) throw new KeyIsLockedError(lockInfo(key, present))
     if (present.kind !== 'pessimistic') throw new LockTypeNotMatchError(startTs, decodeKey(key), false)
-    // The lock rules out a write conflict. But the request that took it may not have checked for existence (tikv#14037).
+    // The existing lock rules out a write conflict, but the request that acquired it may not have checked for
+    // existence (tikv#14037).
     const data = needsData ? yield* reader.dataWriteSteps(key, forUpdateTs) : undefined
     if (mustNotExist && data?.write.kind === 'put') throw new AlreadyExistError(decodeKey(key))
     return yield* outcome(reader, key, returns, data, newerLock(properties, present))
@@ -140,7 +141,8 @@ function newLock(properties: PessimisticLockProperties): MemoryLock {
 function newerLock(properties: PessimisticLockProperties, present: Lock): MemoryLock | undefined {
   if (properties.forUpdateTs <= present.forUpdateTs) return undefined
   const lock = newLock(properties)
-  // Heartbeats and readers may have raised these two, without the client knowing. TiKV 6.1 lowers them again.
+  // Heartbeats and readers may have raised the TTL and `minCommitTs` without the client's knowledge. Keep the higher
+  // values (TiKV 6.1 does not).
   return {
     ...lock,
     ttlMs: Math.max(lock.ttlMs, present.ttlMs),

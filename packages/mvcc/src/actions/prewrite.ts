@@ -19,7 +19,7 @@ import { type MvccReader, mvccReaderCheck } from '../reader.ts'
 import { type Steps, wait } from '../steps.ts'
 import type { VersionedWrite } from '../write-record.ts'
 
-/** `insert` is a put of a key that must not exist; `check-not-exists` only checks. */
+/** `insert` is a put of a key that must not exist; `check-not-exists` makes the same check without writing. */
 export type MutationKind = 'put' | 'delete' | 'lock' | 'insert' | 'check-not-exists'
 
 export interface KeyMutation {
@@ -41,7 +41,8 @@ export interface KeyMutation {
 export type AssertionLevel = 'off' | 'fast' | 'strict'
 
 /**
- * Where the commit timestamp comes from: the client gets it from PD for a second phase, or the prewrite calculates it.
+ * How the commit timestamp is determined: by the client from PD (two-phase commit), or calculated during prewrite
+ * (async and one-phase commit).
  */
 export type CommitKind =
   | { readonly type: 'two-phase' }
@@ -67,9 +68,9 @@ export type PrewriteMode =
   | { readonly type: 'pessimistic'; readonly forUpdateTs: Timestamp; readonly isRetryRequest: boolean }
 
 /**
- * Coordinates a prewrite that calculates its commit timestamp with the store's readers: the commit must not land below
- * any timestamp already read at. The prewrite reads `maxTs` and calls `guard` in one synchronous step, and `guard` must
- * make the lock visible to readers immediately.
+ * The part of the concurrency manager that async and one-phase commit need. The commit timestamp must be above every
+ * timestamp that has been read at. The prewrite reads `maxTs` and calls `setMemoryLock` in one synchronous step, and
+ * `setMemoryLock` must make the lock visible to readers immediately.
  */
 export interface CommitTimestamps {
   maxTs(): Timestamp
@@ -144,7 +145,7 @@ export function* prewriteKey(
   if (mutation.kind === 'check-not-exists' && mode.type === 'pessimistic') {
     throw new InvalidTxnRequestError('cannot handle checkNotExists in pessimistic prewrite')
   }
-  // Finding that the key does not exist is a read at `startTs`: no calculated commit may appear below it later.
+  // The existence check counts as a read at `startTs`, so later async or one-phase commits must be above it.
   if (mustNotExist) timestamps.updateMaxTs(startTs)
 
   const present = yield* wait(reader.loadLock(mutation.key))
@@ -180,9 +181,9 @@ function checkOwner(lock: Lock, { startTs, mode }: PrewriteProperties, mutation:
 }
 
 /**
- * The result for a key that an earlier attempt already prewrote: the same as that attempt's. One-phase commit is the
- * exception, because it would commit all keys except this one, whose lock is already persisted. Returning 0 makes it
- * fall back to two-phase commit.
+ * The `minCommitTs` to return for a duplicate prewrite: that of the existing lock. For one-phase commit it is 0, which
+ * forces a fallback to two-phase commit; otherwise all keys would be committed except this one, whose lock is already
+ * persisted.
  */
 function duplicateMinCommitTs(lock: Lock, { commitKind }: PrewriteProperties): Timestamp {
   return lock.useAsyncCommit && commitKind.type !== 'one-phase' ? lock.minCommitTs : 0n
@@ -222,8 +223,9 @@ function* amendPessimisticLock(
 }
 
 /**
- * Rejects a late prewrite of a key without a pessimistic lock, whose transaction has already ended there. With async commit, a new lock
- * would commit the key a second time. `is_retry_request` cannot detect this, because the first attempt may arrive last (tikv#15658).
+ * Rejects a late prewrite of a key without a pessimistic lock if the transaction is already committed or rolled back on
+ * that key. With async commit, a new lock would commit the key a second time. `is_retry_request` cannot detect this,
+ * because the first attempt may arrive last (tikv#15658).
  */
 function* checkNoCommitRecord(
   reader: MvccReader,
@@ -307,7 +309,8 @@ function putLock(
     kind,
     primary,
     startTs,
-    // Heartbeats and readers may have raised these two on the pessimistic lock, without the client knowing.
+    // Heartbeats and readers may have raised the pessimistic lock's TTL and `minCommitTs` without the client's
+    // knowledge.
     ttlMs: Math.max(properties.lockTtlMs, pessimistic?.ttlMs ?? 0),
     minCommitTs: later(properties.minCommitTs, pessimistic?.minCommitTs ?? 0n),
     shortValue: kind === 'put' && isShort ? mutation.value : undefined,

@@ -9,16 +9,19 @@ import { type Steps, wait } from '../steps.ts'
 import { isExpired } from '../time-to-live.ts'
 import { createRollback, isProtectedRollback, type Write, withOverlappedRollback } from '../write-record.ts'
 
-/** What to do when a key has no trace of the transaction: write a rollback record, or throw TxnNotFoundError. */
+/**
+ * What to do if a key has neither a lock nor a write record of the transaction: write a rollback record, or throw
+ * TxnNotFoundError.
+ */
 export type MissingLockAction = 'rollback' | 'protected-rollback' | 'throw'
 
 /** The status of a transaction that holds no lock on the key. */
 export type MissingLockStatus =
   | { readonly type: 'committed'; readonly commitTs: Timestamp }
   | { readonly type: 'rolled-back' }
-  /** The key had no trace of the transaction, and a rollback record is written now. */
+  /** Neither a lock nor a write record was found, and a rollback record is now written. */
   | { readonly type: 'lock-not-exist' }
-  /** The key had no trace of the transaction, and nothing is written. */
+  /** Neither a lock nor a write record was found, and nothing is written. */
   | { readonly type: 'lock-not-exist-do-nothing' }
 
 /** The rollback record to write at `startTs`, merged with `overlapped`; `undefined` when none has to be written. */
@@ -76,12 +79,11 @@ export function* rollbackLock(
 }
 
 /**
- * Determines the status of a transaction that has no lock on `key`. If there is no trace of it, writes a rollback
+ * Determines the status of a transaction that has no lock on `key`. If it has no write record either, writes a rollback
  * record.
- * @param other another transaction's lock on the key
- * @param resolvesPessimisticLock write nothing if there is no trace, because the caller is only resolving a pessimistic
- * lock
- * @throws TxnNotFoundError with `action` `throw`
+ * @param otherLock another transaction's lock on the key
+ * @param resolvesPessimisticLock never write a rollback record, because the caller is only resolving a pessimistic lock
+ * @throws TxnNotFoundError if there is no write record and `action` is `throw`
  */
 export function* checkMissingLock(
   reader: MvccReader,
@@ -94,7 +96,7 @@ export function* checkMissingLock(
   checkArgument('reader', reader, mvccReaderCheck)
   checkArgument('txn', txn, mvccTxnCheck)
   checkBytes('key', key)
-  if (other !== undefined) checkArgument('other', other, lockCheck)
+  if (other !== undefined) checkArgument('otherLock', other, lockCheck)
   checkArgument('action', action, missingLockActionCheck)
   checkArgument('resolvesPessimisticLock', resolvesPessimisticLock, is.boolean)
   const record = yield* reader.commitRecordSteps(key, txn.startTs)
@@ -111,8 +113,8 @@ export function* checkMissingLock(
 }
 
 /**
- * Writes the rollback record of a transaction that has no lock on `key`. If `other` could replace this record when it
- * commits, records the rollback in that lock too.
+ * Writes the rollback record of a transaction that has no lock on `key`. If `otherLock` could replace this record when
+ * it commits, records the rollback in that lock too.
  */
 export function putMissingRollback(
   txn: MvccTxn,
@@ -128,16 +130,16 @@ export function putMissingRollback(
 }
 
 /**
- * Records this rollback in the lock of another transaction that uses async commit. Its commit timestamp is calculated,
- * so it may equal this transaction's start timestamp, and its commit record would then replace the rollback record.
- * With the mark, the commit record represents both.
+ * Records this rollback in the lock of another transaction that uses async commit. That transaction's calculated commit
+ * timestamp may equal this transaction's start timestamp, so its commit record could overwrite the rollback record.
+ * With the mark, the commit record gets the overlapped rollback flag.
  */
 function markRollback(txn: MvccTxn, key: Uint8Array, lock: Lock): void {
   if (!lock.useAsyncCommit || txn.startTs < lock.minCommitTs) return
   txn.putLock(key, { ...lock, rollbackTs: [...lock.rollbackTs, txn.startTs] })
 }
 
-/** Whether this call rolled the transaction back, or an earlier one had done so. */
+/** Whether this call rolled the transaction back, or it was already rolled back. */
 export type CleanupOutcome = 'rolled-back' | 'already-rolled-back'
 
 /**

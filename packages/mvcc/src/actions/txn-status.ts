@@ -53,9 +53,9 @@ const checkTxnStatusOptionsCheck = is.having<CheckTxnStatusOptions>({
 
 /**
  * Determines the status of a transaction from its primary key. Rolls the transaction back if its TTL has expired, or if
- * there is no trace of it and `rollbackIfNotExist` is set.
+ * it has neither a lock nor a write record and `rollbackIfNotExist` is set.
  * @param key the encoded primary
- * @throws TxnNotFoundError when there is no trace and `rollbackIfNotExist` is false; PrimaryMismatchError
+ * @throws TxnNotFoundError if neither is found and `rollbackIfNotExist` is false; PrimaryMismatchError
  */
 export function* checkTxnStatus(
   reader: MvccReader,
@@ -115,7 +115,7 @@ function* checkPresentLock(
     current = { ...lock, minCommitTs: above > currentTs ? above : currentTs }
     txn.putLock(key, current)
   }
-  // A caller that reads the newest version may always ignore the lock: whatever commits from now on commits after its
+  // A caller that reads the latest version may always ignore the lock, because the commit will happen after its
   // request.
   const passed = callerStartTs === maxTimestamp || (callerStartTs !== 0n && current.minCommitTs > callerStartTs)
   return { type: 'uncommitted', lock: lockInfo(key, current), minCommitTs: passed ? 'pushed' : 'unchanged' }

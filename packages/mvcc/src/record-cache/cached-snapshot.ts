@@ -20,14 +20,17 @@ import { OrderedCursor } from './ordered-cursor.ts'
 import type { NewestRecord } from './record-ring.ts'
 import type { VersionOrder } from './version-order.ts'
 
-/** Longer scans bypass the cache, because their keys would evict all others. */
+/**
+ * Maximum expected key count of a scan that uses the key index. Longer scans bypass it, because they would evict all
+ * other keys.
+ */
 const maxOrderedCount = 10_000
 
-/** The cached records of each column family. */
+/** One record table per column family. */
 export interface CachedRecords {
   readonly default: NewestRecords
   readonly lock: NewestRecords
-  /** With timestamps. */
+  /** Keys in this table have a timestamp suffix. */
   readonly write: NewestRecords
   /** Versions of raw keys, which also live in the `default` column family. Omitted if raw keys are not versioned. */
   readonly raw?: NewestRecords
@@ -36,7 +39,7 @@ export interface CachedRecords {
 /** The part of the cache that a snapshot uses. */
 export interface CacheSource {
   readonly records: CachedRecords
-  /** The newest versions of raw keys, in key order. Omitted if raw keys are not versioned. */
+  /** Sorted index of the newest versions of raw keys. Omitted if raw keys are not versioned. */
   readonly rawOrder?: VersionOrder
   readonly lookups: Counter
   readonly isClosed: boolean
@@ -73,7 +76,7 @@ export class CachedSnapshot implements EngineSnapshot {
     const slot = known.slotOf(key)
     const record = known.isUnchangedSince(this.completedSequence, slot) ? known.find(slot, key) : 'unknown'
     if (known === records.raw) {
-      // The key has a timestamp, and the record is the newest one of all timestamps.
+      // The cache holds only the newest version, so it is a hit only if the requested key has that exact timestamp.
       const isSought = record !== 'unknown' && record !== 'none' && compareBytes(record.key, key) === 0
       return isSought ? record.value : this.engine.get(cf, key)
     }
@@ -83,7 +86,8 @@ export class CachedSnapshot implements EngineSnapshot {
     }
     lookups.add(1, cf, 'miss')
     return chain(this.engine.get(cf, key), (value) => {
-      // There may have been writes during the read. The snapshot does not have them.
+      // Cache the value only if the key was not written during the read, because the snapshot does not include such
+      // writes.
       if (known.isUnchangedSince(this.completedSequence, slot)) known.insert(slot, key, value)
       return value
     })
@@ -132,8 +136,9 @@ export class CachedSnapshot implements EngineSnapshot {
 const zeroByte = new Uint8Array(1)
 
 /**
- * A cursor over versioned keys, for callers that read only the versions of the key they seek. It serves a seek from the
- * cache if the key's newest record is cached and old enough for the caller. Otherwise it opens an engine cursor.
+ * A cursor over versioned keys, for callers that read only the versions of the key they seek. A seek is served from the
+ * cache if the key's newest record is cached and not newer than the seek timestamp. Otherwise an engine cursor is
+ * opened.
  */
 class CachedVersionsCursor implements EngineIterator {
   readonly #snapshot: CachedSnapshot
@@ -143,7 +148,7 @@ class CachedVersionsCursor implements EngineIterator {
   /** The current record, if it came from the cache. */
   #record: NewestRecord | undefined
   #engineCursor: EngineIterator | undefined
-  /** True when the position is that of the engine's cursor. */
+  /** True if the current position comes from the engine cursor, not the cache. */
   #isOnEngine = false
   #isClosed = false
 
@@ -269,7 +274,8 @@ class CachedVersionsCursor implements EngineIterator {
       const { completedSequence } = this.#snapshot
       const records = this.#records
       const isFound = cursor.valid && isVersionOf(cursor.key, keyOf(key))
-      // There may have been writes during the seek. The snapshot does not have them.
+      // Cache the record only if the key was not written during the seek, because the snapshot does not include such
+      // writes.
       if (records.isUnchangedSince(completedSequence, slot)) {
         if (isFound) records.insert(slot, cursor.key, cursor.value)
         else records.insert(slot, key, undefined)

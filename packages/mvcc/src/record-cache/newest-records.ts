@@ -3,9 +3,12 @@ import { timestampBytes } from '../key.ts'
 import { hashKey } from '../key-hash.ts'
 import { type NewestRecord, RecordRing } from './record-ring.ts'
 
-/** Memory for each slot: two numbers. */
+/** Memory used by one slot: two 64-bit numbers. */
 const slotBytes = 16
-/** One slot per this many bytes. An entry is about this large, so most keys get their own slot. */
+/**
+ * Memory budget per slot, which determines the slot count. It is about the size of an entry, so most keys get their own
+ * slot.
+ */
 const bytesPerSlot = 128
 
 export interface NewestRecordsOptions {
@@ -32,11 +35,14 @@ export class NewestRecords {
   /** Position in the ring of the entry that is in each slot. 0: none. */
   readonly #positions: Float64Array
   readonly #writeSequences: Float64Array
-  /** The highest timestamp put to any key of each slot, rounded. Omitted unless records are cached on write. */
+  /**
+   * The highest timestamp written to any key of each slot, rounded to a double. Allocated only if `cachesWrites` is
+   * set.
+   */
   readonly #maxPutTimestamps: Float64Array | undefined
-  /** Timestamps above this are higher than those of all records that existed at startup. */
+  /** An upper bound on the timestamps of all records that existed at startup. */
   #newSince = Number.POSITIVE_INFINITY
-  /** The last write that may have changed any key. */
+  /** Sequence number of the last write that invalidated all entries. */
   #invalidatedAt = 0
 
   constructor({ timestampBytes, maxBytes, cachesWrites = false }: NewestRecordsOptions) {
@@ -87,7 +93,9 @@ export class NewestRecords {
     this.#positions[place] = this.#ring.add(key, value)
   }
 
-  /** To be called for each change, in the order in which they take effect, before any snapshot can see it. */
+  /**
+   * Updates the cache for a change. Call this for every change, in apply order, before any snapshot can see the change.
+   */
   change(change: KeyChange, writeSequence: number): void {
     const { key } = change
     if (key.length < this.#timestampBytes) return
@@ -96,7 +104,7 @@ export class NewestRecords {
     const isNewest = change.type === 'put' && this.#isNewestPut(slot, key)
     const place = this.#indexOf(slot, key)
     if (place === undefined) {
-      // Otherwise an uncached key stays uncached, because it may have a newer record than this one.
+      // An uncached key is cached only if this put is known to be its newest record.
       if (isNewest) this.insert(slot, key, change.value)
       return
     }
@@ -114,7 +122,7 @@ export class NewestRecords {
 
   /** Invalidates all entries, because the write with this sequence number may change any key. */
   invalidateAll(writeSequence: number): void {
-    // A write may fail, and be reported here, while a later one is running.
+    // Take the maximum, because a failed write may be reported after a later write has started.
     this.#invalidatedAt = Math.max(this.#invalidatedAt, writeSequence)
     this.#positions.fill(0)
   }
@@ -129,13 +137,13 @@ export class NewestRecords {
     return timestamp > this.#newSince
   }
 
-  /** The slot that has the entry of the key. */
+  /** The slot that holds the key's entry (`slot` or its neighbor); `undefined` if the key is not cached. */
   #indexOf(slot: number, key: Uint8Array): number | undefined {
     if (this.#ring.holds(this.#positions[slot]!, key)) return slot
     return this.#ring.holds(this.#positions[slot ^ 1]!, key) ? slot ^ 1 : undefined
   }
 
-  /** The slot for a new entry: of the two, the one that is empty or has the older entry. */
+  /** Chooses the slot for a new entry: `slot` or its neighbor, whichever is empty or has the older entry. */
   #victimSlot(slot: number): number {
     return this.#positions[slot]! <= this.#positions[slot ^ 1]! ? slot : slot ^ 1
   }
@@ -150,7 +158,7 @@ function roundedTimestamp(versionedKey: Uint8Array): number {
   return complementOf(versionedKey, at) * 2 ** 32 + complementOf(versionedKey, at + 4)
 }
 
-/** The complement of the 32 bits at `offset`, big endian. */
+/** The bitwise complement of the big-endian 32-bit integer at `offset`. */
 function complementOf(bytes: Uint8Array, offset: number): number {
   return ~((bytes[offset]! << 24) | (bytes[offset + 1]! << 16) | (bytes[offset + 2]! << 8) | bytes[offset + 3]!) >>> 0
 }

@@ -10,7 +10,10 @@ import {
 import { isVersionOf, keyOf, versionsEnd } from '../key.ts'
 import type { VersionOrder } from './version-order.ts'
 
-/** Keys are inserted into the `VersionOrder` in batches of this size, which bounds a cursor's memory. */
+/**
+ * Number of keys that a cursor buffers before inserting them into the `SortedKeyIndex`. This bounds the cursor's
+ * memory.
+ */
 const maxPendingKeys = 256
 
 export interface OrderedCursorDeps {
@@ -19,14 +22,14 @@ export interface OrderedCursorDeps {
   readonly snapshotSequence: number
   /** False when the snapshot or the cache is closed. */
   isOpen(): boolean
-  /** Opens a cursor of the engine for the same options. */
+  /** Opens an engine cursor with the same iterate options. */
   openEngine(): EngineIterator
 }
 
 /**
- * A keys-only cursor over versioned keys, for callers that need only the newest version of each key. It iterates in the
- * cache as far as the key order is cached, then continues in the engine, where it also sees older versions. Keys found
- * in the engine are added to the cache.
+ * A keys-only cursor over versioned keys, for callers that need only the newest version of each key. It iterates over
+ * the cached key index while that covers the range, then falls back to the engine, where it also sees older versions.
+ * Keys found in the engine are added to the index.
  */
 export class OrderedCursor implements EngineIterator {
   readonly #deps: OrderedCursorDeps
@@ -36,9 +39,11 @@ export class OrderedCursor implements EngineIterator {
   /** The current entry, if it came from the cache. */
   #known: Uint8Array | undefined
   #engineCursor: EngineIterator | undefined
-  /** True when the position is that of the engine's cursor. */
+  /** True if the current position comes from the engine cursor, not the cache. */
   #isOnEngine = false
-  /** The newest versions of consecutive keys that the cursor has found, in iteration order. */
+  /**
+   * The newest versions of consecutive keys that were read from the engine and are not indexed yet, in iteration order.
+   */
   #found: Uint8Array[] = []
   #isDescending = false
   #hasSkipped = false
@@ -119,7 +124,7 @@ export class OrderedCursor implements EngineIterator {
     if (this.#isOnEngine) {
       const cursor = this.#engineCursor!
       return chain(cursor.prev(), (isFound) => {
-        // The entry before another key is the newest version of its own.
+        // If stepping back reached a different key, the entry just left was the newest version of its key.
         if (!isFound || !isVersionOf(cursor.key, keyOf(key))) this.#add(key)
         return isFound
       })

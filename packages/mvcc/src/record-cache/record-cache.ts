@@ -23,7 +23,7 @@ import { VersionOrder } from './version-order.ts'
 import { WriteSequencer } from './write-sequencer.ts'
 
 export interface RecordCacheDeps {
-  /** From now on, all changes of its data must go through the cache. Closed with the cache. */
+  /** The underlying engine. Once it is wrapped, all writes must go through the cache. Closing the cache closes it. */
   readonly engine: KvEngine
   readonly telemetry: Telemetry
 }
@@ -31,17 +31,15 @@ export interface RecordCacheDeps {
 export interface RecordCacheOptions {
   /** Memory limit for records. Memory is allocated as the cache fills. */
   readonly maxBytes: number
-  /** Keys in the column family `default` that have timestamps, other than the values of transactions: versions of raw keys. Default: none. */
+  /** The range of the `default` column family that holds versioned raw keys. Default: none. */
   readonly rawVersions?: KeyRange | undefined
 }
 
-/** How the memory is divided. Locks need the least, because they are short-lived. */
+/** Fraction of the memory limit for each table. Locks need the least, because they are short-lived. */
 const shares = { default: 1 / 2, lock: 1 / 8, write: 3 / 8, raw: 0 }
-/**
- * With versioned raw keys. These get the same share in total as unversioned ones, which have `default` to themselves.
- */
+/** The fractions if raw keys are versioned. Raw data still gets half in total: `raw` plus `rawIndexShare`. */
 const sharesWithRaw = { default: 1 / 8, lock: 1 / 8, write: 1 / 4, raw: 3 / 8 }
-/** The rest, for the order of raw keys. */
+/** Fraction of the memory limit for the sorted index of raw keys. */
 const rawOrderShare = 1 / 8
 
 const recordCacheDepsCheck = is.object<RecordCacheDeps>({ engine: is.kvEngine, telemetry: is.telemetry })
@@ -183,7 +181,7 @@ class CachedEngine implements RecordCache {
   async close(): Promise<void> {
     this.isClosed = true
     await this.#engine.close()
-    // The engine has waited for all writes, but their callers are notified a little later.
+    // The engine has finished all writes, but their promises may not have settled yet.
     await this.#lastWrite.catch(() => {})
   }
 

@@ -7,11 +7,11 @@ export interface NewestRecord {
   readonly value: Uint8Array
 }
 
-/** Length of the key and length of the value, two bytes each. */
+/** Size of the entry header: the key length and the value length, two bytes each. */
 const headerBytes = 4
-/** Length of the value of a key that has no record. */
+/** Sentinel value length that marks a negative cache entry (the key has no record). */
 const noRecord = 0xffff
-/** Larger entries are not cached, because a few of them would evict everything else. */
+/** Maximum entry size. Larger entries are not cached, because a few of them would evict everything else. */
 const maxEntryBytes = KiB(4)
 const firstBufferBytes = KiB(64)
 
@@ -38,8 +38,8 @@ export class RecordRing {
   }
 
   /**
-   * Adds an entry for the key in `versionedKey`, with its newest record; without `value`, the key has no record. Copies both. Returns the
-   * position of the entry, or 0 if it is too long.
+   * Copies a key and its newest record into the ring. Without `value`, adds a negative entry (the key has no record).
+   * Returns the position of the entry, or 0 if it is too large.
    */
   add(versionedKey: Uint8Array, value: Uint8Array | undefined): number {
     const entryBytes = headerBytes + versionedKey.length + (value?.length ?? 0)
@@ -58,7 +58,10 @@ export class RecordRing {
     return position
   }
 
-  /** True when the entry at `position` is still there and belongs to the same key as `versionedKey`, which may have any timestamp. */
+  /**
+   * True if the entry at `position` has not been overwritten and has the same key as `versionedKey`, ignoring the
+   * timestamp.
+   */
   holds(position: number, versionedKey: Uint8Array): boolean {
     if (position === 0 || position < this.#end - this.#capacityBytes) return false
     const at = position % this.#capacityBytes
@@ -103,7 +106,9 @@ export class RecordRing {
     return { key: copy.subarray(0, keyLength), value: copy.subarray(keyLength) }
   }
 
-  /** Returns an offset in the buffer with space for `entryBytes`, and moves the end there. */
+  /**
+   * Reserves `entryBytes` contiguous bytes, wrapping around or growing the buffer if needed, and returns their offset.
+   */
   #reserve(entryBytes: number): number {
     let at = this.#end % this.#capacityBytes
     if (at + entryBytes > this.#capacityBytes) {

@@ -3,20 +3,23 @@ import { isVersionOf, keyOf, timestampBytes } from '../key.ts'
 
 /** Approximate memory per entry, excluding its key. */
 const entryBytes = 256
-/** Number of changes that are remembered. Few writes end while a scan runs, so this covers almost all scans. */
+/**
+ * Capacity of the log of recent changes, which is used to validate keys found by a scan. Few writes complete during one
+ * scan, so this is enough for almost all scans.
+ */
 const recentChangeCount = 1024
 
 interface CachedKey {
   /** The newest version of the key. */
   newest: Uint8Array
   /**
-   * In a snapshot with all writes up to this sequence number, this version is the newest. Infinity: the newest version
-   * is unknown.
+   * Sequence number from which `newest` is valid: it is the newest version in any snapshot that includes all writes up
+   * to this number. Infinity if the newest version is unknown.
    */
   newestSince: number
   /**
-   * In a snapshot with all writes up to this sequence number, there is no key between this one and the next in the
-   * list.
+   * Sequence number from which this key and the next indexed key are known to be adjacent, with no other key between
+   * them.
    */
   adjacentSince: number
 }
@@ -28,16 +31,16 @@ interface CachedKey {
 export class VersionOrder {
   readonly #maxBytes: number
   #bytes = 0
-  /** In ascending order. */
+  /** The indexed keys, in ascending order. */
   #known: CachedKey[] = []
   /** The index found by the last search. Most searches hit this index or the next. */
   #lastIndex = 0
-  /** The last changes, in a ring. */
+  /** Ring buffer of the most recent changes. */
   readonly #recent: { readonly key: Uint8Array; readonly writeSequence: number }[] = []
   #changeCount = 0
-  /** The last write that may have changed any key. */
+  /** Sequence number of the last write that invalidated all entries. */
   #invalidatedAt = 0
-  /** The last write that changed a key. */
+  /** Sequence number of the last write that changed a key. */
   #lastChange = 0
   /**
    * False until the first scan. Changes are not tracked before that, so that writes cost nothing in workloads without
@@ -102,7 +105,9 @@ export class VersionOrder {
     this.#bytes += memoryOf(inserted) - memoryOf(replaced)
   }
 
-  /** To be called for each change, in the order in which they take effect, before any snapshot can see it. */
+  /**
+   * Updates the index for a change. Call this for every change, in apply order, before any snapshot can see the change.
+   */
   change({ type, key: version }: KeyChange, writeSequence: number): void {
     this.#lastChange = writeSequence
     if (!this.#isInUse || version.length < timestampBytes) return
@@ -130,7 +135,7 @@ export class VersionOrder {
 
   /** Invalidates all entries, because the write with this sequence number may change any key. */
   invalidateAll(writeSequence: number): void {
-    // A write may fail, and be reported here, while a later one is running.
+    // Take the maximum, because a failed write may be reported after a later write has started.
     this.#invalidatedAt = Math.max(this.#invalidatedAt, writeSequence)
     this.#clear()
   }
@@ -140,7 +145,10 @@ export class VersionOrder {
     this.#bytes = 0
   }
 
-  /** The version at `index`, if the snapshot has it as the newest one and it is in the range of the caller. */
+  /**
+   * The version at `index`; `none` if it is outside the caller's range, `unknown` if it may not be the newest in the
+   * snapshot.
+   */
   #visible(
     index: number,
     snapshotSequence: number,
@@ -152,7 +160,7 @@ export class VersionOrder {
     return known.newestSince <= snapshotSequence ? known.newest : 'unknown'
   }
 
-  /** Index of the first known key that is not below `key`. */
+  /** Index of the first entry that is at or above `key`. */
   #indexOf(key: Uint8Array): number {
     for (const index of [this.#lastIndex, this.#lastIndex + 1]) {
       if (this.#isAt(index, key)) {
@@ -177,7 +185,7 @@ export class VersionOrder {
     return known !== undefined && isVersionOf(known.newest, key)
   }
 
-  /** True when a key in the range may have changed after this write. Both ends belong to the range. */
+  /** True if a key in `[first, last]` may have changed after `writeSequence`. */
   #hasChanged(first: Uint8Array, last: Uint8Array, writeSequence: number): boolean {
     for (let index = this.#changeCount - 1; index >= 0; index--) {
       if (index < this.#changeCount - recentChangeCount) return true
@@ -190,6 +198,6 @@ export class VersionOrder {
   }
 }
 
-function memoryOf(known: readonly CachedKey[]): number {
-  return known.reduce((sum, { newest }) => sum + entryBytes + newest.length, 0)
+function memoryOf(entries: readonly CachedKey[]): number {
+  return entries.reduce((sum, { newest }) => sum + entryBytes + newest.length, 0)
 }

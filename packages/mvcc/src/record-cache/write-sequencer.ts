@@ -1,7 +1,7 @@
 /** Assigns sequence numbers to engine writes in call order, and tracks which are still in flight. */
 export class WriteSequencer {
   #lastSequence = 0
-  /** In ascending order. */
+  /** Sequence numbers of the writes in flight, in ascending order. */
   readonly #running = new Set<number>()
 
   /** Returns the sequence number of a write that starts now. */

@@ -9,7 +9,7 @@ export interface HeatmapBoundary {
   readonly until: number
 }
 
-/** `until` of a boundary in the current layout. It is persisted as 32 bits. */
+/** Sentinel `until` value for a boundary in the current layout: the largest value of the persisted 32-bit field. */
 const openEnded = 0xffff_ffff
 
 const boundaryHeaderBytes = 10
@@ -128,7 +128,7 @@ export function isIn({ since, until }: HeatmapBoundary, version: number): boolea
   return since <= version && version < until
 }
 
-/** True when one of the ascending `versions` contains the boundary. */
+/** Returns true if the boundary is in any of `versions`, which must be in ascending order. */
 export function isInSome({ since, until }: HeatmapBoundary, versions: readonly number[]): boolean {
   let low = 0
   let high = versions.length

@@ -3,7 +3,7 @@ import { HeatmapColumn } from './heatmap-column.ts'
 import { projectRows } from './row-projection.ts'
 import { trafficKinds } from './traffic.ts'
 
-/** Columns of one width. */
+/** A retention tier whose columns all have the same width. */
 interface HeatmapLayer {
   /** Width of its columns, as a multiple of the narrowest. Each width divides the next one. */
   readonly width: number
@@ -12,8 +12,9 @@ interface HeatmapLayer {
 }
 
 /**
- * With columns of one minute: minutes for 1 hour, then 2 minutes up to 8 hours, 6 minutes up to a day, half an hour up to a week, and 4 hours
- * up to 5 weeks. These are the steps of TiDB Dashboard (pkg/keyvisual/service.go).
+ * The retention tiers of TiDB Dashboard (pkg/keyvisual/service.go). With a base column width of one minute, the
+ * resolution is 1 minute for the last hour, 2 minutes for the last 8 hours, 6 minutes for the last day, 30 minutes for
+ * the last week, and 4 hours for the last 5 weeks.
  */
 const layers: readonly HeatmapLayer[] = [
   { width: 1, maxAge: 60 },
@@ -23,7 +24,10 @@ const layers: readonly HeatmapLayer[] = [
   { width: 240, maxAge: 35 * 24 * 60 },
 ]
 
-/** Maximum number of boundaries. Above it, the oldest columns are projected onto the layout of newer ones. */
+/**
+ * Maximum number of row boundaries. When it is exceeded, the oldest columns are projected onto the row layout of newer
+ * columns.
+ */
 const maxHeatmapBoundaries = 8192
 
 /**
@@ -92,7 +96,7 @@ export class HeatmapHistory {
     this.#columns = kept
   }
 
-  /** Merges columns into one with their mean rates, using the row layout of the last. */
+  /** Merges columns into one with their mean rates, using the row layout of the last column. */
   #merge(columns: readonly HeatmapColumn[]): HeatmapColumn {
     const { version, endMs } = columns.at(-1)!
     const coveredMs = columns.reduce((sum, column) => sum + column.endMs - column.startMs, 0)
@@ -148,7 +152,7 @@ function bucketStartMs(startMs: number, nowMs: number, columnMs: number): number
   return bucketMs
 }
 
-/** Much faster than with `%`, which is slow for numbers of this size. */
+/** Rounds down to a multiple of `widthMs`. Avoids `%`, which is much slower for numbers as large as Unix ms. */
 function floorTo(ms: number, widthMs: number): number {
   return Math.floor(ms / widthMs) * widthMs
 }

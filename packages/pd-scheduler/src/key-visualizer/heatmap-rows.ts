@@ -2,7 +2,7 @@ import { compareBytes } from '@stratakv/core'
 import { isSame } from './row-projection.ts'
 import { type Traffic, trafficKindCount, trafficKinds } from './traffic.ts'
 
-/** A range of keys. An empty `endKey` means no limit. */
+/** A range of keys. An empty `endKey` is unbounded. */
 export interface HeatmapRange {
   readonly startKey: Uint8Array
   readonly endKey: Uint8Array
@@ -10,7 +10,7 @@ export interface HeatmapRange {
 
 interface HeatmapRow {
   readonly startKey: Uint8Array
-  /** Sums for each of `trafficKinds`: first those of the earlier open column, then those of the later one. */
+  /** Traffic sums for each of `trafficKinds`: first for the earlier open column, then for the later open column. */
   readonly sums: Float64Array
   /** Bytes per column, averaged over about ten columns. */
   weight: number
@@ -24,15 +24,16 @@ interface HeatmapRow {
 }
 
 /**
- * Longer keys are truncated to bound memory, so a row may start slightly before its region. Encoded keys consist of
- * 9-byte groups, and whole groups can still be decoded.
+ * Maximum length of a row's start key. Longer keys are truncated to bound memory, so a row may start slightly before
+ * its region. The limit is a multiple of the 9-byte groups of encoded keys, so that a truncated key can still be
+ * decoded.
  */
 const maxKeyBytes = 14 * 9
 /** Maximum number of rows that are split after each column once the row limit is reached. */
 const maxSplitsPerColumn = 64
 /**
- * Rows are merged to free a row for a region with at least this multiple of their traffic. A lower ratio would split
- * and merge rows endlessly.
+ * Cold rows are merged to free a row for a hot region only if that region has at least this many times their traffic.
+ * The margin prevents rows from being split and merged repeatedly.
  */
 const mergeTrafficRatio = 4
 

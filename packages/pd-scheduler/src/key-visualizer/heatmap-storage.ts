@@ -20,7 +20,10 @@ export class HeatmapStorage {
     this.#metadata = metadata
   }
 
-  /** The saved history, or an empty one. @param columnMs width of the narrowest columns */
+  /**
+   * Loads the persisted history, or returns an empty history if there is none. @param columnMs width of the narrowest
+   * columns
+   */
   load(columnMs: number): HeatmapHistory {
     const boundaries = this.#metadata.get(boundariesKey)
     if (boundaries === undefined) return new HeatmapHistory(columnMs)
@@ -30,8 +33,8 @@ export class HeatmapStorage {
   }
 
   /**
-   * Saves boundaries and columns in one commit, because neither can be read without the other. Resolves when that is
-   * durable.
+   * Saves boundaries and columns in one commit, because neither can be read without the other. Resolves when the commit
+   * is durable.
    */
   async save({ boundaries, columns }: HeatmapHistory): Promise<void> {
     const current = new Map(columns.map((column) => [column.startMs, column]))

@@ -12,16 +12,17 @@ export interface HeatmapQuery extends HeatmapRange {
   readonly toMs: number
   /** The traffic counters to sum. */
   readonly kinds: readonly (keyof Traffic)[]
-  /** Above this limit, adjacent low-traffic rows are merged. */
+  /** Maximum number of rows. If there are more, adjacent low-traffic rows are merged. */
   readonly maxRowCount: number
 }
 
 /** Traffic by time and key range. */
 export interface Heatmap {
-  /** Column boundaries in Unix ms: one more than there are columns. */
+  /** Column boundaries in Unix ms. The length is the number of columns plus one. */
   readonly timesMs: readonly number[]
   /**
-   * Row boundaries: one more than there are rows. The last is empty if the heatmap extends to the end of the key space.
+   * Row boundaries. The length is the number of rows plus one. The last key is empty if the heatmap extends to the end
+   * of the key space.
    */
   readonly keys: readonly Uint8Array[]
   /** Per-minute traffic by column and row. `undefined` marks a period without data. */
@@ -42,7 +43,7 @@ export async function buildHeatmap(
   const grid = gridOf(history.boundaries.all, columns, query)
   const kinds = query.kinds.map((kind) => trafficKinds.indexOf(kind))
   let starts: { readonly version: number; readonly lines: readonly number[] } | undefined
-  /** Adds the traffic of a column to `target`. @param rowOf the row of the target for each line of the grid */
+  /** Adds the traffic of a column to `target`. @param rowOf maps a grid line to a row of `target` */
   const add = (column: HeatmapColumn, target: Float64Array, rowOf: (line: number) => number) => {
     if (starts?.version !== column.version) {
       starts = { version: column.version, lines: grid.linesOf(column.version) }
@@ -87,9 +88,12 @@ export async function buildHeatmap(
 }
 
 interface Grid {
-  /** Start keys of all lines: the boundaries of all columns within the requested range. */
+  /**
+   * Start keys of the grid lines. A line is a row of the finest layout, which is the union of all columns' boundaries
+   * within the requested range.
+   */
   readonly keys: readonly Uint8Array[]
-  /** The line at which each row of a version begins. A row outside the range begins where the next one does. */
+  /** Returns the first grid line of each row in a layout version. A row outside the range covers no lines. */
   linesOf(version: number): number[]
 }
 
@@ -120,8 +124,8 @@ function gridOf(
 }
 
 /**
- * Merges adjacent lines into at most `maxCount` rows of about equal traffic. The mean is added to each line's weight,
- * so that idle ranges do not disappear.
+ * Merges adjacent grid lines into at most `maxCount` rows of about equal traffic. The mean is added to each line's
+ * weight, so that idle ranges do not disappear.
  * @returns the row of each line
  */
 export function mergeRows(sums: Float64Array, maxCount: number): Int32Array {

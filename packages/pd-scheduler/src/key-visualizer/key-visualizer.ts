@@ -14,7 +14,7 @@ export interface KeyVisualizerDeps {
 export interface KeyVisualizerOptions {
   /**
    * Width of the newest columns. Regions must send heartbeats at least this often. All other widths and the retention
-   * scale with it: one-minute columns are kept for 5 weeks.
+   * period are multiples of this value; with one minute, the history covers 5 weeks.
    */
   readonly columnMs: number
 }
@@ -25,7 +25,7 @@ export const defaultKeyVisualizerOptions: KeyVisualizerOptions = { columnMs: 60_
  * Maximum rows per column. With the limits of {@link HeatmapHistory}, all columns and boundaries take at most 16 MiB.
  */
 const maxRowCount = 2048
-/** The history is persisted after this many new columns, which bounds the loss in a crash. */
+/** Number of new columns between two saves of the history. It bounds the data lost in a crash. */
 const saveIntervalColumns = 5
 
 interface OpenColumn {
@@ -123,7 +123,10 @@ export class KeyVisualizer {
     return this.#current
   }
 
-  /** Opens columns after startup or a gap. The first heartbeat also covers time before now. */
+  /**
+   * Opens the first columns after startup or a gap. The first heartbeat reports past traffic, so an earlier column may
+   * be opened too.
+   */
   #begin(nowMs: number, fromMs: number): OpenColumn {
     this.#history.dropFrom(nowMs)
     const startMs = floorToSecond(Math.max(fromMs, this.#history.columns.at(-1)?.endMs ?? 0))
@@ -132,7 +135,7 @@ export class KeyVisualizer {
     return openColumn(Math.max(startMs, boundaryMs), boundaryMs + this.#columnMs)
   }
 
-  /** The current column becomes the earlier one. */
+  /** Closes the earlier column and makes the current column the earlier one. */
   #rotateColumns(): void {
     this.#endEarlier()
     this.#earlier = this.#current

@@ -29,7 +29,7 @@ function isBefore(left: Uint8Array, right: Uint8Array): boolean {
   return left !== right && compareBytes(left, right) < 0
 }
 
-/** Compares keys. Most equal ones are the same object. */
+/** Returns true if the keys are equal. Checks identity first, because equal keys are usually the same object. */
 export function isSame(left: Uint8Array, right: Uint8Array): boolean {
   return left === right || equalBytes(left, right)
 }

@@ -10,7 +10,7 @@ export interface Traffic {
 export const trafficKinds = ['bytesWritten', 'bytesRead', 'keysWritten', 'keysRead'] as const
 export const trafficKindCount = trafficKinds.length
 
-/** Codes per doubling of the rate. Adjacent codes differ by 0.07%, which is invisible in a heatmap. */
+/** Number of codes per power of two. The rates of adjacent codes differ by 0.07%, which is invisible in a heatmap. */
 const stepsPerDoubling = 1024
 const maxCode = 0xffff
 const doublings = Float64Array.from({ length: 64 }, (_, exponent) => 2 ** exponent)

@@ -13,9 +13,15 @@ import {
 } from './member-info.ts'
 import type { MemberNode } from './member-node.ts'
 
-/** A learner is promoted once it lags by at most this many entries. Promoting it earlier could stall commits. */
+/**
+ * Maximum log lag, in entries, at which a learner is promoted. Promoting a learner that lags further could stall
+ * commits.
+ */
 const maxPromotionLag = 100
-/** Keeps the membership within the space that each metadata record reserves for it. */
+/**
+ * Maximum number of members. It keeps the encoded membership within the space that each metadata record reserves for
+ * it.
+ */
 const maxMemberCount = 64
 
 export interface GroupChangesDeps {
@@ -103,7 +109,10 @@ export class GroupChanges {
     }
   }
 
-  /** The best leader transfer target: the active voter with the longest log. `undefined` if there is none. */
+  /**
+   * Picks the leader transfer target: the active voter with the highest match index. Returns `undefined` if there is
+   * none.
+   */
   bestSuccessor(): MemberId | undefined {
     const { node, self, members } = this.#deps
     const matchOf = ({ id }: MemberInfo) => node.followers.get(id)?.match ?? 0

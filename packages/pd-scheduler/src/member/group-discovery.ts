@@ -7,17 +7,17 @@ export type DiscoveryStep =
   | { readonly type: 'join'; readonly address: string }
   /** Create a new group with these members. */
   | { readonly type: 'create'; readonly members: readonly MemberInfo[] }
-  /** Another member of the list has data too, and two clusters cannot be merged. */
+  /** Both this member and another member in the join list have data, and two clusters cannot be merged. */
   | { readonly type: 'conflict'; readonly reason: string }
   | { readonly type: 'wait'; readonly reason: string }
 
 /**
- * Decides the next step for a member that has no group yet. It joins the group of any member in its join list. A new
- * group is created only if all of them report that they have none, and only by the first in the list, so there can
- * never be two groups.
+ * Decides the next step for a member that has no Raft group yet. If any member in the join list has a group, this
+ * member joins it. A new group is created only if all members report that they have none, and only by the first member
+ * in the list, so there can never be two groups.
  *
  * A member that has run standalone cannot join another group. It creates the group regardless of its position in the
- * list, under the same condition: a member that does not respond may have a cluster of its own.
+ * list, but it also waits for all members to respond, because an unreachable member may have a cluster of its own.
  *
  * @param join the sorted addresses of all members, including this one
  * @param responses the other members' responses by address; unreachable members are missing
@@ -77,7 +77,7 @@ export interface GroupDiscoveryDeps {
 export interface GroupDiscoveryOptions {
   /** The sorted addresses of all members, including this one. */
   readonly join: readonly string[]
-  /** Time between two attempts. */
+  /** Interval between discovery attempts. */
   readonly intervalMs: number
   /** Timeout of each request. */
   readonly timeoutMs: number

@@ -4,7 +4,7 @@ import { decodeEntry, encodeEntry } from '@stratakv/raft/wire'
 import type { GroupProgress } from './group-records.ts'
 import { MemberLogError } from './member-errors.ts'
 
-/** A member's log engine holds only this one log. */
+/** The fixed region id under which the log is stored. A member's log engine holds no other log. */
 const regionId = 1
 const stateKey = new TextEncoder().encode('state')
 
@@ -13,14 +13,17 @@ interface LogPosition {
   readonly term: Term
 }
 
-/** A longer log is compacted to half this length. Members that need older entries get a snapshot. */
+/**
+ * Entry count that triggers compaction, which keeps at most half as many entries. Members that need older entries get a
+ * snapshot.
+ */
 const maxEntries = 1000
-/** The same limit for the total entry size. All entries are kept in memory. */
+/** Total entry size that triggers compaction. All entries are kept in memory. */
 const maxEntryBytes = 32 * 1024 * 1024
 
 /** Persisted as JSON next to the entries. */
 interface LogState extends HardState {
-  /** The last entry that was compacted away. */
+  /** Position of the last compacted entry (the truncated state). */
   readonly base: LogPosition
   /** Index of the snapshot that is being applied to the metadata and the log; 0 if there is none. */
   readonly restoring: LogIndex
@@ -46,17 +49,17 @@ class ReadableLog extends MemoryRaftStorage {
  * A member's Raft log, in a {@link RaftLogEngine} and in memory. It is short, because entries are compacted soon after
  * they are applied.
  *
- * The metadata file records its own applied index. The two must be consistent at startup:
+ * The metadata file records its own applied index. The log and the metadata must be consistent at startup:
  * - An entry is durable in the log before it is applied, and is compacted only once it is durable in the metadata.
- * - A snapshot from the leader replaces both. `restoring` is persisted first, so that a crash in between can be
- *   distinguished from a lost log.
+ * - A snapshot from the leader replaces both the log and the metadata. `restoring` is persisted first, so that a crash
+ *   in between can be distinguished from a lost log.
  */
 export class GroupLog {
   readonly storage: MemoryRaftStorage
   readonly #engine: RaftLogEngine
-  /** The last write to the engine. Once it has rejected, all later ones do. */
+  /** The last write to the engine. After one write has failed, all later writes are rejected. */
   #lastWrite: Promise<unknown> = Promise.resolve()
-  /** The changes that wait for the write in flight. */
+  /** The next batch, which is written when the write in flight completes. */
   #queued: { readonly changes: RaftLogChange[]; sync: boolean } | undefined
   #state: LogState
   /** Total size of the entries' data. Overwritten entries are counted until the next compaction. */
@@ -71,7 +74,7 @@ export class GroupLog {
 
   /**
    * @param progress the applied state of the metadata file
-   * @param newest returns a snapshot of the current state machine
+   * @param takeSnapshot returns a snapshot of the current state machine
    * @throws MemberLogError
    */
   static async open(engine: RaftLogEngine, progress: GroupProgress, newest: () => Snapshot): Promise<GroupLog> {
@@ -99,8 +102,8 @@ export class GroupLog {
   }
 
   /**
-   * Replaces any existing log with an empty one that starts after the given position. For the first member of a group,
-   * which has not voted yet.
+   * Replaces any existing log with an empty one that starts after the given position. Used by the member that creates a
+   * group, which has not voted yet.
    */
   static async create(engine: RaftLogEngine, { index, term }: LogPosition): Promise<void> {
     const state: LogState = { ...freshState, term, commit: index, base: { index, term } }
@@ -116,7 +119,7 @@ export class GroupLog {
     this.#entryBytes += dataBytes(entries)
     const { term, vote, commit } = hardState ?? this.#state
     this.#state = { ...this.#state, term, vote, commit }
-    // A new commit index alone is stored with the next write.
+    // A change of only the commit index needs no sync, and is stored with the next write.
     if (!mustSync) return undefined
     const changes: RaftLogChange[] = []
     const first = entries[0]
@@ -127,7 +130,7 @@ export class GroupLog {
   }
 
   /**
-   * Replaces the log with a snapshot. Resolves when that is durable.
+   * Replaces the log with a snapshot. Resolves when the replacement is durable.
    * @param replaceMetadata durably applies the snapshot to the metadata file
    */
   async restore(
@@ -225,8 +228,8 @@ async function readState(engine: RaftLogEngine, progress: GroupProgress): Promis
     return repaired
   }
   if (state.restoring === 0) return state
-  // The snapshot never reached the metadata. Clear the marker now: once more entries are applied, it would look as if
-  // it had.
+  // The snapshot was never applied to the metadata. Clear the marker now: once the applied index passes it, a restart
+  // would wrongly conclude that the snapshot had been applied.
   const old = { ...state, restoring: 0 }
   await engine.write([putState(old)], { sync: true })
   return old

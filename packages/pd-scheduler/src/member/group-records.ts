@@ -5,7 +5,7 @@ import type { MemberId, MemberInfo } from './member-info.ts'
 
 /** Metadata keys that exist only in a multi-member PD. */
 export const groupKeys = {
-  /** This member's applied state. */
+  /** This member's apply state. */
   progress: 'group/progress',
   member: (id: MemberId) => `group/member/${id}`,
   memberPrefix: 'group/member/',
@@ -28,11 +28,11 @@ export interface GroupProgress {
 
 const noMembers: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
 
-/** The progress of a member that has not received any state from its group yet. */
+/** The apply state of a member that has not received any state from its group yet. */
 export const noProgress: GroupProgress = { index: 0, term: 0, confState: noMembers }
 
 /**
- * The progress of a member that creates a new group. The log starts after an entry that no member has, so all other
+ * The apply state of a member that creates a new group. The log starts after an entry that no member has, so all other
  * members receive a snapshot first.
  */
 export function firstProgress(voters: readonly MemberId[]): GroupProgress {
@@ -52,7 +52,7 @@ export function decodeProgress(json: GroupProgress): GroupProgress {
     isCount(term) &&
     lists.every((ids) => Array.isArray(ids) && ids.every((id: NodeId) => isCount(id))) &&
     typeof confState.autoLeave === 'boolean'
-  if (!isValid) throw new TypeError('not a valid member progress record')
+  if (!isValid) throw new TypeError('not a valid member apply state record')
   return json
 }
 

@@ -15,8 +15,8 @@ interface Renewal {
  * ReadIndex request, and each confirmation extends the lease from the time of the request: see {@link Lease}.
  *
  * The monotonic clock can stop while a machine is suspended or a VM is migrated, whereas the wall clock is corrected
- * afterwards. So the lease also expires when its duration has passed on the wall clock. After a mere clock adjustment,
- * the next confirmation renews the lease.
+ * afterwards. So the lease also expires when its duration has passed on the wall clock. If the wall clock was merely
+ * stepped forward, the next confirmation renews the lease.
  */
 export class LeaderLease {
   readonly #clock: Clock

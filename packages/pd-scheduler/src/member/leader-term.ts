@@ -7,7 +7,7 @@ export class LeaderTerm {
   readonly term: Term
   readonly driver: EmbeddedPlacementDriver
 
-  /** @throws MetadataValueError when the metadata cannot be trusted */
+  /** @throws MetadataValueError when the metadata is invalid */
   constructor(deps: PlacementDriverDeps, options: PlacementDriverOptions, metadata: Metadata, term: Term) {
     this.term = term
     this.driver = new EmbeddedPlacementDriver(deps, options, metadata, async () => {})
@@ -15,7 +15,10 @@ export class LeaderTerm {
     this.driver.timestamps(1).catch(rethrowUnexpected)
   }
 
-  /** Expected errors are ignored: a deposed leader cannot persist anything, and does not need to. */
+  /**
+   * Closes the PD instance. Expected errors are ignored: a deposed leader cannot persist anything, and does not need
+   * to.
+   */
   async end(): Promise<void> {
     await this.driver.close().catch(rethrowUnexpected)
   }

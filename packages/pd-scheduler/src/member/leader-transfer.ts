@@ -8,7 +8,7 @@ export interface LeaderTransferDeps {
   readonly node: MemberNode
   readonly self: MemberId
   readonly memberOf: (id: MemberId) => GroupMember | undefined
-  /** The best transfer target; `undefined` if there is none. */
+  /** Picks the transfer target. Returns `undefined` if there is none. */
   readonly successor: () => MemberId | undefined
   /** Calls the listener after each leader change. Returns an unsubscribe function. */
   readonly subscribe: (listener: () => void) => () => void

@@ -75,7 +75,7 @@ export async function openMemberDirectory(
 }
 
 export function progressOf(store: Pick<MetadataStore, 'get' | 'entries' | 'path'>): GroupProgress {
-  // A standalone directory has no progress until it creates a group.
+  // A standalone directory has no apply state until it creates a group.
   return decodeProgress(new PersistedValues(store).json<GroupProgress>(groupKeys.progress) ?? noProgress)
 }
 
@@ -83,7 +83,8 @@ export function progressOf(store: Pick<MetadataStore, 'get' | 'entries' | 'path'
  * Creates a new group from this directory. Its contents become the group's initial state, and a cluster id is generated
  * if there is none. The other voters learn of the group through Raft.
  *
- * A crash between the two writes leaves the directory as it was: a log without progress in the metadata is discarded.
+ * A crash between the two writes leaves the directory as it was: a log is discarded if the metadata has no matching
+ * apply state.
  */
 export async function createGroup(
   {

@@ -50,7 +50,7 @@ export function addressOf(url: string): string {
   return url.replace(/^[a-z]+:\/\//, '').replace(/\/.*$/, '')
 }
 
-/** The address at which other members call this one. */
+/** The `host:port` at which the member serves RPCs from other members. */
 export function addressOfMember({ clientUrls }: Pick<MemberInfo, 'clientUrls'>): string {
   return addressOf(clientUrls[0] ?? '')
 }

@@ -20,7 +20,10 @@ export interface MemberLinksOptions {
   readonly timeoutMs: number
 }
 
-/** Maximum packets in flight per member. A packet without a response must not block the next heartbeats. */
+/**
+ * Maximum packets in flight per member. Several are allowed so that an unacknowledged packet does not block subsequent
+ * heartbeats.
+ */
 const maxInflightPackets = 8
 /** Maximum queued messages per member. Further messages are dropped; Raft retransmits them. */
 const maxQueuedMessages = 1024
@@ -30,7 +33,7 @@ interface Link {
   inflightCount: number
 }
 
-/** Sends Raft messages to the other members. Messages to one member between two flushes are batched into one packet. */
+/** Sends Raft messages to the other members. Each flush batches the queued messages for a member into one packet. */
 export class MemberLinks {
   readonly #deps: MemberLinksDeps
   readonly #options: MemberLinksOptions
@@ -52,7 +55,7 @@ export class MemberLinks {
     if (link.waiting.length < maxQueuedMessages) link.waiting.push(message)
   }
 
-  /** Sends what was added since the last call. */
+  /** Sends the messages queued since the last flush. */
   flush(): void {
     for (const [id, link] of this.#links) this.#flush(id, link)
   }
@@ -69,7 +72,7 @@ export class MemberLinks {
     link.waiting = []
     const info = this.#deps.infoOf(id)
     const header = this.#deps.headerTo(id)
-    // The member was removed just now, or this one does not know it yet.
+    // The target member has just been removed, or is not known to this member yet.
     if (info === undefined || header === undefined) return
     link.inflightCount++
     void this.#post(id, addressOfMember(info), { ...header, messages: messages.map(encodeMessage) }).finally(() => {
@@ -85,8 +88,8 @@ export class MemberLinks {
       const response: PacketResponse = isPromise(call) ? await call : call
       if (response.isRemoved && !this.#isClosed) onRemoved()
     } catch {
-      // Any process may be listening at that address, so a malformed response is not a bug here. Raft retransmits what
-      // matters.
+      // Any process may be listening at that address, so a malformed response is not a bug here. Raft retransmits lost
+      // messages as needed.
       if (!this.#isClosed) onUnreachable(id)
     }
   }

@@ -15,15 +15,15 @@ export interface RaftPacket extends PacketHeader {
   readonly messages: readonly Uint8Array[]
 }
 
-/** One part of a snapshot. */
+/** One chunk of a snapshot. */
 export interface SnapshotPacket extends PacketHeader {
   /** Distinguishes this transfer from earlier ones by the same sender. */
   readonly transfer: number
-  /** Number of this part, from 0. */
+  /** Zero-based index of this chunk. */
   readonly part: number
-  /** Entries of the metadata, as a record. */
+  /** Metadata entries, encoded as one metadata record. */
   readonly record: Uint8Array
-  /** In the last part: the Raft message with the snapshot's position. */
+  /** The encoded Raft snapshot message. Set only in the last chunk. */
   readonly message: Uint8Array | undefined
 }
 
@@ -35,17 +35,20 @@ export interface PacketResponse {
 /** A member's description of itself, used for group discovery. */
 export interface DescribeResponse {
   readonly self: MemberInfo
-  /** The id of its cluster, decimal; `undefined` when it has none yet. */
+  /** The member's cluster id in decimal; `undefined` if it belongs to no cluster yet. */
   readonly cluster: string | undefined
   readonly leader: MemberInfo | undefined
-  /** Its sorted join list; `undefined` if it has none. */
+  /** The member's sorted join list; `undefined` if it has none. */
   readonly join: readonly string[] | undefined
 }
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
-/** `JSON.parse` cannot be interrupted, so the budget is charged for the worst case: one value per two bytes. */
+/**
+ * `JSON.parse` cannot be interrupted, so the decoder's field budget is charged for the worst case: one value per two
+ * bytes.
+ */
 function decodeJsonText(bytes: Uint8Array | undefined, budget: FieldBudget | undefined): string {
   budget?.take((bytes?.length ?? 0) >>> 1)
   return decoder.decode(bytes)

@@ -37,7 +37,7 @@ export interface MemberNodeDeps {
   readonly send: (message: Message) => void
   /** Called at the end of each poll round, after all its messages were passed to `send`. */
   readonly flush: () => void
-  /** The role, the leader, the lease or the members may have changed. */
+  /** Called when the role, the leader, the lease or the membership may have changed. */
   readonly onChange: () => void
   /** Called when a disk write has failed. The node has stopped permanently. */
   readonly onFailed: (error: Error) => void
@@ -47,7 +47,7 @@ export interface MemberNodeOptions {
   readonly id: MemberId
   /** The election timeout is randomized between this many ticks and twice as many. */
   readonly electionTicks: number
-  /** Must be shorter than `electionTicks - 1` ticks, by more than the maximum clock drift. */
+  /** Leader lease duration. It must be shorter than `electionTicks - 1` ticks by more than the maximum clock drift. */
   readonly leaseMs: number
   /**
    * - `new`: this member has never had a leader.
@@ -62,8 +62,8 @@ const maxProposalCount = 10_000
 /** Maximum total size of uncommitted entries. */
 const maxUncommittedBytes = 64 * 1024 * 1024
 /**
- * Maximum total size of entries being applied. An entry has at least 16 bytes, so they cannot overflow the metadata
- * store's commit queue.
+ * Maximum total size of entries being applied. An entry has at least 16 bytes, so this also keeps their number from
+ * overflowing the metadata store's commit queue.
  */
 const maxApplyingBytes = 1024 * 1024
 const heartbeatTicks = 8
@@ -88,9 +88,9 @@ export class MemberNode {
   readonly #proposals = new Proposals()
   /** Readies that are not yet durable or that wait for an earlier one, in order. */
   readonly #unpersisted: PendingReady[] = []
-  /** As of the last durably applied entry. */
+  /** Apply state as of the last durably applied entry. */
   #progress: GroupProgress
-  /** As of the last entry submitted to the metadata store. */
+  /** Membership as of the last entry submitted to the metadata store. */
   #confState: GroupProgress['confState']
   #applyingCount = 0
   readonly #writes: InflightWrites
@@ -127,7 +127,7 @@ export class MemberNode {
         preVote: true,
       },
     )
-    // There is no leader to wait for.
+    // Campaign immediately if there can be no other leader.
     if (isSoleVoter || startup === 'creator') this.#node.campaign()
     this.#schedule()
   }
@@ -200,7 +200,7 @@ export class MemberNode {
     try {
       this.#node.step(message)
     } catch (error) {
-      // The two members have not yet applied the same membership changes.
+      // The sender is unknown because the two members have not yet applied the same membership changes.
       if (!(error instanceof RaftPeerNotFoundError)) throw error
     }
     const pending = this.#node.pendingSnapshot
@@ -360,7 +360,10 @@ export class MemberNode {
     this.#schedule()
   }
 
-  /** After a crash, entries that the metadata file lacks are applied again. */
+  /**
+   * Applies a committed entry to the metadata. After a crash, entries that had not reached the metadata file are
+   * applied again.
+   */
   async #apply(entry: Entry): Promise<void> {
     const { index, term } = entry
     const changes = this.#effectOf(entry)
@@ -421,7 +424,9 @@ export class MemberNode {
   }
 }
 
-/** Values are copied so that they do not retain the whole packet in memory. */
+/**
+ * Decodes the metadata changes of an entry. Values are copied so that they do not retain the whole packet in memory.
+ */
 function decodeChanges(record: Uint8Array): readonly MetadataChange[] {
   if (record.length === 0) return []
   return decodeRecord('a Raft log entry', record).map(({ key, value }) => ({ key, value: value?.slice() }))

@@ -29,7 +29,7 @@ export interface MemberTransportOptions {
 
 const maxRecentSenders = 16
 
-/** The Raft transport between PD members: batched messages, and snapshots in parts. */
+/** The Raft transport between PD members: batched messages, and chunked snapshots. */
 export class MemberTransport {
   readonly #deps: MemberTransportDeps
   readonly #options: MemberTransportOptions
@@ -61,7 +61,7 @@ export class MemberTransport {
     )
   }
 
-  /** To be served on the member's address. */
+  /** The RPC handlers to serve on the member's address. */
   get methods(): MethodBinding[] {
     return [
       unary(memberMethods.step, (packet) => {
@@ -123,7 +123,7 @@ export class MemberTransport {
         succeeded = true
       }
     } catch {
-      // The receiver is unreachable, is busy with another snapshot, or no longer needs this one.
+      // The receiver is unreachable, is busy with another snapshot, or no longer needs this snapshot.
     }
     if (--this.#runningCount === 0) this.#captured = undefined
     if (!this.#isClosed) node().snapshotSent(to, succeeded)
@@ -159,7 +159,8 @@ export class MemberTransport {
     if (own !== undefined && cluster !== '' && cluster !== own) {
       throw new RpcStatusError(rpcStatus.failedPrecondition, `mismatch cluster id, need ${own} but got ${cluster}`)
     }
-    // An old standalone copy of a member's directory has its ids, but lacks its votes and its log.
+    // Reject the packet if this directory is an old standalone copy of a member's directory: it has the member's ids,
+    // but not its votes or its log.
     if (!isMemberStore(store))
       throw new RpcStatusError(rpcStatus.failedPrecondition, 'this node has not joined a PD group yet')
     if (store.get(groupKeys.removed(from.id)) !== undefined) return true

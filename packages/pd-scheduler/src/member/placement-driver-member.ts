@@ -78,17 +78,19 @@ export interface PlacementDriverMemberOptions extends PlacementDriverOptions {
 
 const defaultTickMs = 25
 /**
- * Two members that campaign in the same tick split the vote, which costs another election timeout. Short ticks make
- * this rare: with 100 ms ticks, one election in eight took more than two seconds.
+ * Election timeout in ticks. Two members that campaign in the same tick split the vote, which costs another election
+ * timeout. Many short ticks make this rare; with 100 ms ticks, one election in eight took more than two seconds.
  */
 const electionTicks = 40
 /**
- * Shorter than the election timeout: by one tick for tick granularity, and by the rest to tolerate a clock drift of up
- * to one eighth.
+ * Leader lease in ticks. It is shorter than the election timeout: one tick of the margin covers tick granularity, and
+ * the rest tolerates a clock drift of up to 12.5%.
  */
 const leaseTicks = 32
 const discoveryTicks = 12
-/** A leader whose disk stalls for this long transfers leadership, because all writes wait for that disk. */
+/**
+ * Disk stall duration, in ticks, after which the leader transfers leadership. All writes wait for the leader's disk.
+ */
 const maxStalledTicks = 80
 /** Interval between log engine purges. */
 const purgeTicks = 400
@@ -178,11 +180,12 @@ export class PlacementDriverMember {
    *
    * - A new directory: see `options.join`.
    * - A standalone PD's directory: it creates the group with its existing data once all other members have confirmed
-   *   that they are empty, and they then join it. If one is not empty, `failed` resolves with a JoinListError.
+   *   that they are empty, and they then join it. If any of them is not empty, `failed` resolves with a JoinListError.
    * - A member's directory: it resumes as that member, and `options.join` is ignored.
    *
    * @throws JoinListError, MemberLogError, FileLockedError
-   * @throws MetadataCorruptionError, MetadataValueError, MetadataVersionError when the metadata file cannot be trusted
+   * @throws MetadataCorruptionError, MetadataValueError, MetadataVersionError when the metadata file is corrupted,
+   * invalid or from a newer version
    */
   static async open(
     deps: PlacementDriverMemberDeps,
@@ -221,7 +224,7 @@ export class PlacementDriverMember {
     return new PersistedValues(this.#directory.store).decimal(metadataKeys.clusterId)
   }
 
-  /** All members known to this one. Empty until it has joined a cluster. */
+  /** The members of the group, as known to this member. Empty until it has joined a cluster. */
   get members(): readonly GroupMember[] {
     return this.#members
   }
@@ -415,8 +418,8 @@ export class PlacementDriverMember {
       if (this.#isStopped) return
       this.#tick()
       this.#node.tick()
-      // A removed leader transfers on a tick rather than immediately: the others cannot take over until they have
-      // applied the removal.
+      // A removed leader transfers on a tick rather than immediately: the other members cannot take over until they
+      // have applied the removal.
       if (this.#isRemoved || this.#node.stalledMs > maxStalledTicks * this.#tickMs) this.#leaderTransfer.tryStart()
       // Failures are retried on the next tick.
       this.#changes.promote().catch(rethrowUnexpected)
@@ -425,7 +428,7 @@ export class PlacementDriverMember {
   }
 
   #purgeFailed(error: Error): void {
-    // A purge needs some space itself. On a full disk it fails, and is retried later.
+    // A purge needs some free space itself, so it can fail on a full disk. It is retried later.
     if (!(error instanceof NoSpaceError)) this.#fail(error)
   }
 

@@ -18,7 +18,7 @@ export class Proposals {
   }
 
   add(index: LogIndex, proposal: Proposal): void {
-    // An entry of an earlier term was at this index, and another leader has replaced it.
+    // A pending proposal at this index is from an earlier term, and its entry was overwritten by another leader.
     this.#waiting.get(index)?.reject(new PdNotLeaderError(undefined))
     this.#waiting.set(index, proposal)
   }

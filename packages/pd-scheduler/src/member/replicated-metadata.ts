@@ -13,8 +13,8 @@ export interface ReplicatedMetadataDeps {
 
 /**
  * The group's metadata, as used by the leader of one term. Commits are durable on a majority of the members. After the
- * term ends, this object rejects all commits, even if the same member is re-elected, because what its user has read may
- * be stale.
+ * term ends, this object rejects all commits, even if the same member is re-elected, because the state that the caller
+ * has read may be stale.
  */
 export class ReplicatedMetadata implements Metadata {
   readonly path: string

@@ -6,15 +6,18 @@ import { isOwnKey } from './group-records.ts'
 import type { MemberId } from './member-info.ts'
 import { memberMethods, type PacketHeader, type SnapshotPacket } from './member-methods.ts'
 
-/** Approximate size of one part, in bytes. Encoding one must not block the event loop for long. */
+/**
+ * Approximate size of a snapshot chunk. It is small enough that encoding a chunk does not block the event loop for
+ * long.
+ */
 const partBytes = 1024 * 1024
 
 export type MetadataEntries = ReadonlyMap<string, Uint8Array>
 
 /**
- * Sends all metadata to another member in parts. The last part carries the Raft message, so the receiver has all data
+ * Sends all metadata to another member in chunks. The last chunk carries the Raft message, so the receiver has all data
  * when its Raft node accepts the snapshot.
- * @throws RpcStatusError if the receiver is unreachable or rejects a part
+ * @throws RpcStatusError if the receiver is unreachable or rejects a chunk
  */
 export async function sendSnapshot(
   rpc: Rpc,
@@ -59,13 +62,16 @@ interface IncomingSnapshot {
   readonly entries: Map<string, Uint8Array>
 }
 
-/** Reassembles snapshots from their parts. Each sender can have one transfer in progress; a new one replaces it. */
+/**
+ * Reassembles snapshots from their chunks. Each sender can have one transfer in progress; a new transfer replaces the
+ * old one.
+ */
 export class IncomingSnapshots {
   readonly #incoming = new Map<MemberId, IncomingSnapshot>()
 
   /**
-   * Returns all entries when this is the last part.
-   * @throws RpcStatusError when a part before this one is missing
+   * Adds a chunk. Returns all entries of the snapshot if it was the last chunk.
+   * @throws RpcStatusError if an earlier chunk is missing
    */
   addPart({ from, transfer, part, record, message }: SnapshotPacket): MetadataEntries | undefined {
     if (part === 0) this.#incoming.set(from.id, { transfer, nextPart: 0, entries: new Map() })

@@ -75,7 +75,7 @@ function firstOf(
 ): OperatorPlan | undefined {
   for (const state of sampleRegions(list, view, random, maxRegionsSampled)) {
     if (view.hasOperator(state.region.id) || !view.hasLeaderStream(state)) continue
-    // Hot regions are left to the hot region scheduler. Otherwise the two would move them back and forth.
+    // Hot regions are left to the hot region scheduler. Otherwise the two schedulers would move them back and forth.
     if (view.flows.isHot(state.region.id, view.config.hotRegionCacheHitsThreshold)) continue
     const found = plan(state)
     if (found !== undefined) return found

@@ -18,7 +18,7 @@ export type CheckerName = 'joint-state' | 'split' | 'rule' | 'replica' | 'learne
 /** The operators that a checker proposes. */
 export interface CheckResult {
   readonly checker: CheckerName
-  /** One plan, or the two of a merge. */
+  /** A single plan or, for a merge, the plans for the source and the target. */
   readonly plans: readonly OperatorPlan[]
 }
 
@@ -34,7 +34,7 @@ export class CheckerController {
     this.#clock = clock
   }
 
-  /** Pauses a checker; 0 resumes it. A pause is not saved. @throws CheckerNotFoundError */
+  /** Pauses a checker for `durationMs`; 0 resumes it. The pause is not persisted. @throws CheckerNotFoundError */
   pause(name: string, durationMs: number): void {
     checkArgument('name', name, is.string)
     checkArgument('durationMs', durationMs, is.number(0))

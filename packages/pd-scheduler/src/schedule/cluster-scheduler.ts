@@ -8,7 +8,7 @@ export type SchedulerSettings = Readonly<Record<string, unknown>>
 /** The input to one run of a scheduler. */
 export interface ScheduleContext {
   readonly now: Instant
-  /** How many more operators the schedule limit of the scheduler's kind allows. At least 1. */
+  /** Number of additional operators that the schedule limit allows for the scheduler's operator kind. At least 1. */
   readonly freeSlots: number
   /** Running operators of this kind. Default: 0. */
   readonly runningCount?: number
@@ -30,10 +30,10 @@ export interface ScheduleResult {
    * allow.
    */
   readonly plans: readonly OperatorPlan[]
-  /** Moves that are still needed, including `plans`. Omitted if unknown. */
+  /** Number of operators that are still needed, including `plans`. Omitted if unknown. */
   readonly pendingMoves?: number
   /**
-   * One sentence for users on what blocked the scheduler, or why nothing needs to move. Omitted if all needed moves
+   * One sentence for users on what blocked the scheduler, or why nothing needs to move. Omitted if all needed operators
    * were planned.
    */
   readonly explanation?: string
@@ -44,20 +44,26 @@ export interface ScheduleResult {
    * earlier if an operator of the scheduler's kind finishes.
    */
   readonly nextRunMs: number
-  /** True if finishing operators must not trigger a run before `nextRunMs` has passed since the start of this one. */
+  /**
+   * If true, `nextRunMs` is a minimum interval from the start of this run: a finished operator does not trigger an
+   * earlier run.
+   */
   readonly hasFixedInterval?: boolean
-  /** False if the plans were computed in an earlier run, so that this run was nearly free. Default: true. */
+  /**
+   * Whether this run scanned the cluster. False if it only returned plans computed in an earlier run, and so took
+   * almost no CPU time. Default: true.
+   */
   readonly hasScanned?: boolean
 }
 
 /**
- * A scheduler in PD's sense: inspects the whole cluster and plans moves, for example to balance it or to evict leaders.
- * It does no I/O and reads no clock, so the same view, context and history produce the same plans.
+ * A scheduler in PD's sense: inspects the whole cluster and plans operators, for example to balance it or to evict
+ * leaders. It does no I/O and reads no clock, so the same view, context and history produce the same plans.
  */
 export interface ClusterScheduler {
   /** PD's name, such as `balance-leader-scheduler`. */
   readonly name: string
-  /** The kind whose limit applies. */
+  /** The kind of operators that it creates, which selects the schedule limit. */
   readonly kind: OperatorKind
   readonly settings: SchedulerSettings
   /**
@@ -80,7 +86,7 @@ export interface SchedulerType {
    * and `-`.
    */
   readonly name: string
-  /** True when a new cluster has one. */
+  /** True if this scheduler is enabled in a new cluster. */
   readonly isDefault: boolean
   /**
    * @param settings as persisted, or as returned by {@link SchedulerType.change}; omitted fields have their defaults

@@ -19,7 +19,7 @@ export interface StoreView {
   readonly isBusy: boolean
   readonly capacityBytes: number
   readonly availableBytes: number
-  /** The largest of three numbers: snapshots that the store is sending, receiving and applying. */
+  /** The maximum of the store's sending, receiving and applying snapshot counts. */
   readonly snapshotCount: number
   readonly weights: StoreWeights
   /** False if the store has been flapping. Balancers transfer no leaders to it until it has stayed up for a while. */
@@ -30,7 +30,7 @@ export interface StoreView {
   readonly isLeaderTransferPaused: boolean
   /** Time of the last store heartbeat, Unix ms; 0 if there was none since PD started. */
   readonly reportedAtMs: number
-  /** 1 (fast) to 100. */
+  /** The store's slow score, from 1 (healthy) to 100 (slow). */
   readonly slowScore: number
   /** Write wait time, as in core's `StoreStats`; `undefined` if unknown. */
   readonly proposeWaitMs: number | undefined
@@ -39,7 +39,7 @@ export interface StoreView {
   readonly load: StoreLoad
 }
 
-/** The changes that running operators will still make to a store. */
+/** The pending effect of running operators on a store (PD's operator influence). */
 export interface StoreInfluence {
   readonly regionCount: number
   readonly regionSizeMiB: number
@@ -54,7 +54,7 @@ export interface StoreInfluence {
 /** A point-in-time view of the cluster, and the only input of checkers and schedulers. */
 export interface ClusterView {
   readonly config: PlacementConfig
-  /** In order of their ids, without tombstones. */
+  /** All stores except tombstones, sorted by id. */
   readonly stores: readonly StoreView[]
   readonly regions: RegionLookup
   /** The placement rules for each key. */
@@ -65,7 +65,7 @@ export interface ClusterView {
   readonly flows: FlowStats
   store(id: StoreId): StoreView | undefined
   influence(id: StoreId): StoreInfluence
-  /** True when the region has an operator. Nothing else is planned for it then. */
+  /** True if the region has a running operator, in which case no other operator is planned for it. */
   hasOperator(id: RegionId): boolean
   /** True if the store of the region's leader has a heartbeat stream, so that it can receive operator steps. */
   hasLeaderStream(state: RegionState): boolean

@@ -62,13 +62,13 @@ export interface CoordinatorDeps {
 /** Interval between rounds (PD's push interval). A round resends unfinished steps and checks a batch of regions. */
 const roundMs = 500
 /**
- * A restarted store gets leaders immediately, even after two restarts. A store that keeps flapping must stay up for a
- * minute, and longer each time.
+ * Flap detection. A store that has restarted at most twice gets leaders immediately. A store that keeps flapping must
+ * first stay up for a minute, and longer after each further flap.
  */
 const stabilityOptions = { toleratedFlaps: 2, waitMs: 60_000, maxWaitMs: 600_000 }
 /**
- * After startup, scheduling waits until this fraction of the regions has sent a heartbeat, or until the timeout. A
- * region that has not reported yet is not lost.
+ * After startup, scheduling waits until this fraction of the regions has sent a heartbeat, or until the timeout, so
+ * that regions that have not reported yet are not treated as lost.
  */
 const preparedRatio = 0.9
 const prepareTimeoutMs = 300_000
@@ -148,7 +148,8 @@ export class Coordinator {
       view: this.#view,
       quotaOf: (kind, maxRunning) => this.#quotaOf(kind, maxRunning),
       onPausedStores: () => this.#view.refresh(),
-      // A plan that waits for ids does not count as influence yet. Another one could move the same replica or leader again.
+      // A plan that is waiting for peer ids does not count as influence yet, so a second plan could move the same
+      // replica or leader.
       start: (plan) => this.#view.reservedCount === 0 && this.#tryStart([plan]),
     })
   }
@@ -165,7 +166,7 @@ export class Coordinator {
     const operator = this.operators.report(state, now)
     if (operator?.isRunning) {
       this.#send(operator)
-      // The other operator of the merge may have waited for this step.
+      // The paired merge operator may have been waiting for this step.
       if (operator.partner?.step?.type === 'merge-into') this.#send(operator.partner)
       return
     }
@@ -199,7 +200,10 @@ export class Coordinator {
     }
   }
 
-  /** Records that these regions are about to result from a split, so that they are not merged for a while. */
+  /**
+   * Records that these regions are about to be created or changed by a split, so that they are not merged within
+   * `split-merge-interval`.
+   */
   onSplitRequested(ids: readonly RegionId[]): void {
     this.#view.recordSplit(ids)
   }
@@ -214,7 +218,7 @@ export class Coordinator {
       if (state === undefined) return true
       const result = this.#scatter.plan(state, group, this.#view)
       if (result === 'in-place') return false
-      return result === 'unfit' || !this.#tryStart([result])
+      return result === 'ineligible' || !this.#tryStart([result])
     })
   }
 
@@ -238,7 +242,7 @@ export class Coordinator {
   /**
    * Moves a region's voters to these stores, and its leader to `leader`.
    * @param wantedLearners target stores of the learners. By default, learners stay on the stores that get no voter.
-   * @returns as {@link Coordinator.split}
+   * @returns false in the same cases as {@link Coordinator.split}
    */
   relocate(
     id: RegionId,
@@ -260,7 +264,7 @@ export class Coordinator {
     })
   }
 
-  /** Merges a region into an adjacent region. @returns as {@link Coordinator.split} */
+  /** Merges a region into an adjacent region. @returns false in the same cases as {@link Coordinator.split} */
   merge(sourceId: RegionId, targetId: RegionId): boolean {
     checkArgument('sourceId', sourceId, isId)
     checkArgument('targetId', targetId, isId)
@@ -272,12 +276,12 @@ export class Coordinator {
     })
   }
 
-  /** The region's running operator, or its last one if that finished within ten minutes. */
+  /** The region's running operator, or its last one if that finished in the last ten minutes. */
   record(id: RegionId): OperatorRecord | undefined {
     return this.operators.record(id, this.#deps.clock.now())
   }
 
-  /** The running operators, then those that finished within ten minutes, newest first. */
+  /** The running operators, then those that finished in the last ten minutes, newest first. */
   records(): OperatorRecord[] {
     return this.operators.records(this.#deps.clock.now())
   }
@@ -406,7 +410,7 @@ export class Coordinator {
         const current = fresh.filter((plan): plan is OperatorPlan => plan.state !== undefined)
         if (!this.#isClosed && current.length === plans.length) this.#start(current, taken)
       },
-      // Other callers will see the write error. A later heartbeat retries.
+      // Id allocation failed: drop the plans. Other callers report the write error, and a later heartbeat retries.
       release,
     )
     return true

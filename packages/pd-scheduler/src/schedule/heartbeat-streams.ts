@@ -44,7 +44,7 @@ export class HeartbeatStreams {
     return this.#streams.has(id)
   }
 
-  /** True when the store's stream was closed after this time (Unix ms): most likely the store has stopped. */
+  /** True if the store's stream was closed after `unixMs`, which usually means that the store has stopped. */
   wasClosedAfter(id: StoreId, unixMs: number): boolean {
     return (this.#closedAtMs.get(id) ?? Number.NEGATIVE_INFINITY) > unixMs
   }

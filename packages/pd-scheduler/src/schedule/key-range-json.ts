@@ -1,6 +1,6 @@
 import type { KeyRange } from '@stratakv/core'
 
-/** A range in the settings of a scheduler. Keys are in Base64, as Go writes bytes into JSON. */
+/** A key range in a scheduler's settings. Keys are Base64-encoded, which is how Go marshals byte slices to JSON. */
 export interface KeyRangeJson {
   readonly 'start-key': string
   readonly 'end-key': string

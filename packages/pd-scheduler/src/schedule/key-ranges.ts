@@ -1,6 +1,6 @@
 import { compareBytes, type KeyRange, type Region } from '@stratakv/core'
 
-/** True when one of the ranges holds the whole region. */
+/** True if the region is entirely within one of the ranges. */
 export function isWithin({ startKey, endKey }: Region, ranges: readonly KeyRange[]): boolean {
   return ranges.some(
     ({ start, end }) =>

@@ -19,11 +19,14 @@ export interface EvictedStore {
 
 /**
  * Limit on concurrent leader transfers, shared by all schedulers of this kind. A transfer takes about 20 ms, so this
- * drains thousands of leaders within seconds without stalling the two stores that take over.
+ * drains thousands of leaders within seconds without stalling the stores that receive them.
  */
 export const maxConcurrentEvictions = 64
 
-/** Poll interval for a drained store. A new leader there is detected immediately from its heartbeat. */
+/**
+ * Poll interval once a store has been drained. A new leader on that store is still detected immediately, from its
+ * heartbeat.
+ */
 const idleIntervalMs = 500
 
 /** Why a leader cannot be evicted. */
@@ -73,7 +76,8 @@ export function evictLeaders(
     }
   }
   if (plans.length === freeSlots) return { plans, pendingMoves: Math.max(remainingCount, plans.length), nextRunMs: 0 }
-  // All leaders were checked. Those already being transferred have an operator too, but are not blocked.
+  // All leaders were checked. Leaders that are already being transferred have an operator too, but do not count as
+  // blocked.
   const busyCount = Math.max(0, (blockers.get('operator') ?? 0) - leavingCount)
   blockers.set('operator', busyCount)
   const blockedCount = [...blockers.values()].reduce((sum, count) => sum + count, 0)
@@ -95,7 +99,7 @@ export function transferPlan(state: RegionState, to: StoreId, reason: string): O
   return { reason, kind: 'leader', state, ...placementOf(state), leader: to, leaders: [to] }
 }
 
-/** The store with the fewest leaders among those that can take over the region, or why there is none. */
+/** Returns the eligible follower store with the fewest leaders, or the reason why there is none. */
 function newLeader(view: ClusterView, state: RegionState, gained: ReadonlyMap<StoreId, number>): StoreId | Blocker {
   const { region } = state
   if (view.hasOperator(region.id)) return 'operator'
@@ -105,7 +109,7 @@ function newLeader(view: ClusterView, state: RegionState, gained: ReadonlyMap<St
   if (ready.length === 0) return 'no-replica'
   const countOf = (id: StoreId) => leaderCount(view, id) + (gained.get(id) ?? 0)
   const allowed = ready.filter((id) => canHoldLeaders(view.store(id)) && rulesAllowLeader(state, id, view))
-  // The leader has to leave, so a store that is flapping is better than none.
+  // The leader must be evicted, so fall back to a flapping store if no stable store is eligible.
   const stable = allowed.filter((id) => view.store(id)!.isStable)
   const [first, ...others] = stable.length > 0 ? stable : allowed
   if (first === undefined) return 'no-store'

@@ -7,7 +7,8 @@ export const minWeight = 1e-6
 
 /**
  * Each store's leader load during planning: the leader count, or the leader size in MiB if
- * `leader-schedule-policy = "size"`. It includes transfers in flight and the moves that the caller has added.
+ * `leader-schedule-policy = "size"`. It includes transfers in flight and the planned transfers that the caller has
+ * added.
  */
 export class LeaderLoads {
   readonly #view: ClusterView
@@ -30,7 +31,7 @@ export class LeaderLoads {
     return this.of(store) / weightOf(store)
   }
 
-  /** What one leader adds to the load of its store. */
+  /** The load that one leader contributes to its store. */
   costOf(state: RegionState): number {
     return this.#isBySize ? state.approximateSizeMiB : 1
   }
@@ -43,14 +44,14 @@ export class LeaderLoads {
   }
 
   /**
-   * True if the source's score is still at least the target's after the move. Each such move improves the balance, so
-   * balancing converges and no move reverses an earlier one.
+   * True if the source's score is still at least the target's after the transfer. Each such transfer improves the
+   * balance, so balancing converges and never reverses an earlier transfer.
    */
   improvesBalance(source: StoreView, target: StoreView, cost: number): boolean {
     return (this.of(source) - cost) / weightOf(source) >= (this.of(target) + cost) / weightOf(target)
   }
 
-  /** Adds a planned move to the loads. */
+  /** Adds a planned transfer to the loads. */
   move(source: StoreId, target: StoreId, cost: number): void {
     this.#planned.set(source, (this.#planned.get(source) ?? 0) - cost)
     this.#planned.set(target, (this.#planned.get(target) ?? 0) + cost)

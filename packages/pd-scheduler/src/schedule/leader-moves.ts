@@ -22,7 +22,9 @@ export interface LeaderMove {
  * several calls.
  */
 const maxRegionsSampled = 8192
-/** Stores may differ by this fraction of their mean load before anything moves. */
+/**
+ * Default tolerance: no leader is transferred while the stores differ by less than this fraction of their mean load.
+ */
 const automaticTolerance = 0.02
 
 /**
@@ -53,8 +55,8 @@ export function leadersToMove(view: ClusterView, isBalancing: boolean): number {
 
 /**
  * Plans up to `maxCount` transfers from stores above the mean to stores below it, so that every transfer is necessary.
- * If no region allows that, it falls back to one transfer between any two stores that improves their balance, which may
- * enable further ones. Only the choice of regions is random.
+ * If no region has such a pair of stores, it falls back to a single transfer between any two stores that improves their
+ * balance, which may enable further transfers. Only the choice of regions is random.
  */
 export function planLeaderMoves(
   view: ClusterView,
@@ -135,9 +137,10 @@ function search(view: ClusterView, random: Random, of: Search): LeaderMove[] {
 }
 
 /**
- * Revalidates an earlier planned move and returns its plan; `undefined` if the move is no longer possible or needed.
+ * Revalidates a transfer that was planned earlier and returns its operator plan; `undefined` if it is no longer
+ * possible or needed.
  *
- * @param loads includes the moves accepted since the view was created
+ * @param loads includes the transfers accepted since the view was created
  */
 export function planOf(
   { regionId, source, target }: LeaderMove,

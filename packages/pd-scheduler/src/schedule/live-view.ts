@@ -18,7 +18,7 @@ import type { StoreStability } from './store-stability.ts'
 
 /** The store lookups that {@link LiveView} needs. */
 export interface StoreLookup {
-  /** In order of their ids, without tombstones. */
+  /** All stores except tombstones, sorted by id. */
   all(): readonly StoreRecord[]
   get(id: StoreId): StoreRecord | undefined
   stateName(record: StoreRecord): StoreStateName
@@ -49,7 +49,7 @@ const maxSplits = 100_000
 export class LiveView implements ClusterView {
   readonly #deps: LiveViewDeps
   readonly #settings: PlacementSettings
-  /** Regions whose plan waits for the ids of new peers. */
+  /** Regions whose plan is waiting for peer ids to be allocated. */
   readonly #reserved = new Map<RegionId, OperatorKind>()
   readonly #splitAt = new Map<RegionId, Instant>()
   #stores: readonly StoreView[] | undefined
@@ -136,7 +136,7 @@ export class LiveView implements ClusterView {
     this.#reserved.set(id, kind)
   }
 
-  /** Number of operators that run or are about to start. */
+  /** Number of operators of this kind that are running or waiting for peer ids. */
   countOf(kind: OperatorKind): number {
     let count = this.#deps.operators.countOf(kind)
     for (const reserved of this.#reserved.values()) if (reserved === kind) count++

@@ -6,7 +6,7 @@ import { isMergeDenied } from './placement/region-label.ts'
 import { isHealthyAndReplicated, placementOf } from './region-health.ts'
 import { leaderCandidates } from './store-filters.ts'
 
-/** Largest region into which another one is merged, in MiB. A larger one would have to be split again. */
+/** Maximum size of a merge target. With a larger target, the merged region would have to be split again. */
 const maxTargetSizeMiB = 500
 
 /** The two operators of a merge. They start and finish together. */
@@ -34,7 +34,7 @@ export function checkMerge(state: RegionState, view: ClusterView): MergePlan | u
   return target && mergePlan(state, target, view)
 }
 
-/** Moves the source's peers to the stores that have the target's, then merges. */
+/** Plans to move the source region's peers to the target region's stores and then merge the regions. */
 export function mergePlan(source: RegionState, target: RegionState, view: ClusterView): MergePlan {
   const placement = placementOf(target)
   const leaders = leaderCandidates(view, placement.voters, target.region)

@@ -2,14 +2,17 @@ import type { StoreId } from '@stratakv/core'
 import type { OperatorPlan } from './operator-plan.ts'
 import { storeIds } from './region-health.ts'
 
-/** A leader or a replica that an operator has moved. */
+/** A transfer of a leader or a replica from one store to another, as listed in PD's operator history. */
 export interface OperatorMove {
   readonly kind: 'leader' | 'region'
   readonly from: StoreId
   readonly to: StoreId
 }
 
-/** The moves that a plan makes. Adding or removing a replica alone is not a move. */
+/**
+ * Returns the leader and replica moves in a plan. A replica that is only added or only removed does not count as a
+ * move.
+ */
 export function operatorMoves({ state, voters, learners = [], leader }: OperatorPlan): OperatorMove[] {
   const currentStores = storeIds(state.region.peers)
   const targetStores = [...voters, ...learners]

@@ -6,8 +6,9 @@ import type { OperatorKind } from './operator-plan.ts'
 import { stepTargets } from './operator-step.ts'
 
 /**
- * Finished operators are kept for `recordRetentionMs`. Above `maxRecords`, the oldest are evicted in a batch, because
- * V8 skips over all deleted entries each time it finds the oldest entry of a Map.
+ * Finished operators are kept for `recordRetentionMs`. When there are more than `maxRecords`, the oldest are evicted in
+ * a batch. Evicting them one by one would be slow, because V8 skips over all deleted entries each time it finds the
+ * oldest entry of a Map.
  */
 const recordRetentionMs = 600_000
 const maxRecords = 10_000
@@ -15,7 +16,7 @@ const evictionBatchSize = 1000
 
 /** Tracks the running operators, at most one per region, and the recently finished ones. It does no I/O. */
 export class OperatorController {
-  /** The changes that all running operators will still make. */
+  /** The pending effect of all running operators on each store. */
   readonly influences = new Influences()
   readonly #running = new Map<RegionId, Operator>()
   /** In order of completion. Only the latest per region is kept. */
@@ -61,7 +62,7 @@ export class OperatorController {
     return [...this.#running.values()].map((operator) => operator.record())
   }
 
-  /** The region's running operator, or its last one if that finished within ten minutes. */
+  /** The region's running operator, or its last one if that finished in the last ten minutes. */
   record(id: RegionId, now: Instant): OperatorRecord | undefined {
     this.#pruneRecords(now)
     return this.#running.get(id)?.record() ?? this.#finished.get(id)
@@ -95,7 +96,7 @@ export class OperatorController {
     return operator
   }
 
-  /** Finishes the operator of a region that no longer exists because region `by` now covers its keys. */
+  /** Finishes the operator of a region that no longer exists because region `replacedBy` now covers its keys. */
   onRegionRemoved(id: RegionId, by: RegionId, now: Instant): void {
     const operator = this.#running.get(id)
     if (operator === undefined) return

@@ -19,8 +19,8 @@ export interface OperatorPlan {
   /** Target stores of the learners. Peers that are in neither list are removed. Default: none. */
   readonly learners?: readonly StoreId[]
   /**
-   * Target store of the leader. Default: the current leader if it stays, otherwise the first of `leaders` that is
-   * already a voter.
+   * Target store of the leader. Default: the current leader if it stays, otherwise the first of `leaderCandidateIds`
+   * that is already a voter.
    */
   readonly leader?: StoreId
   /** Candidate stores for a new leader if the current one is removed, best first. */
@@ -39,7 +39,7 @@ export function storesNeedingPeers({ state, voters, learners = [] }: OperatorPla
  * removed.
  *
  * @param newIds one for each of {@link storesNeedingPeers}, in that order
- * @param joint true if the stores support joint consensus (TiKV 5.0)
+ * @param useJointConsensus true if the stores support joint consensus (TiKV 5.0)
  */
 export function buildSteps(plan: OperatorPlan, newIds: readonly PeerId[], joint: boolean): OperatorStep[] {
   const { state, voters, learners = [] } = plan
@@ -95,7 +95,7 @@ export function buildSteps(plan: OperatorPlan, newIds: readonly PeerId[], joint:
   return steps
 }
 
-/** The best of `leaders` that is a voter already and stays. */
+/** Returns the best leader candidate that is already a voter and remains a voter. */
 function oldVoter({ state, voters, leaders }: OperatorPlan): StoreId | undefined {
   return leaders.find((storeId) => {
     const peer = peerOn(state.region, storeId)

@@ -47,7 +47,7 @@ export function isJoint(region: Region): boolean {
   return region.peers.some(({ role }) => role === 'incoming-voter' || role === 'demoting-voter')
 }
 
-/** True for a peer that is a voter when a joint configuration is left. */
+/** True if the peer is a voter, or will be one after leaving the joint state. */
 export function isVoter(peer: Peer): boolean {
   return peer.role === 'voter' || peer.role === 'incoming-voter'
 }

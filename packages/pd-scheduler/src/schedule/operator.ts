@@ -41,8 +41,8 @@ const quickResendMs = 2000
 const slowResendMs = 5000
 
 /**
- * Drives one region to the placement in a plan. It does no I/O: it takes heartbeats and the time, and returns the
- * commands to send.
+ * Drives one region to the placement in a plan. It does no I/O: it accepts heartbeats and the current time, and returns
+ * the commands to send.
  */
 export class Operator {
   readonly plan: OperatorPlan
@@ -132,7 +132,7 @@ export class Operator {
       .reduce((sum, each) => sum + stepConfVerDelta(each), 0)
     if (this.#state.region.epoch.confVer - origin.confVer > expectedDelta) return 'conf_ver changed unexpectedly'
     const isMerge = this.plan.last?.type === 'merge-into' || this.plan.last?.type === 'merge-from'
-    // Preparing the merge raises the source's version by one.
+    // PrepareMerge increments the source region's version.
     const mayRise = step.type === 'merge-into' ? 1 : 0
     if (isMerge && this.#state.region.epoch.version > origin.version + mayRise)
       return 'the region version changed unexpectedly'
@@ -169,7 +169,7 @@ export class Operator {
     this.#finishedAt = now
   }
 
-  /** Stores that will still gain a peer, and stores that will still lose one. */
+  /** Returns the stores that have yet to gain a peer, and those that have yet to lose one. */
   moves(): { readonly gained: readonly StoreId[]; readonly lost: readonly StoreId[] } {
     const { voters, learners = [] } = this.plan
     const targetStores = [...voters, ...learners]

@@ -99,7 +99,7 @@ export const placementOptions = {
   maxSnapshotCount: count(
     'schedule.max-snapshot-count',
     64,
-    'A store that handles more Raft snapshots than this gets no new replica.',
+    'A store with more Raft snapshots in progress than this gets no new replicas.',
   ),
   maxPendingPeerCount: count(
     'schedule.max-pending-peer-count',
@@ -206,12 +206,12 @@ export const placementOptions = {
   addPeerPerMinute: ratio(
     'schedule.store-limit.add-peer',
     15,
-    'Large replicas that may be added to a store per minute, unless the store has its own limit.',
+    'Replicas that may be added to a store per minute, unless the store has its own limit. Small regions count as a fraction of a replica.',
   ),
   removePeerPerMinute: ratio(
     'schedule.store-limit.remove-peer',
     15,
-    'Large replicas that may be removed from a store per minute, unless the store has its own limit. Offline stores are not limited.',
+    'Replicas that may be removed from a store per minute, unless the store has its own limit. Small regions count as a fraction of a replica. Offline stores are not limited.',
   ),
 
   rejectLeaderLabels: labels(
@@ -284,7 +284,7 @@ export class InvalidPlacementConfigError extends StrataError {
   }
 }
 
-/** Checks the given options, and fills in the defaults. @throws InvalidPlacementConfigError */
+/** Validates the given options and fills in the defaults. @throws InvalidPlacementConfigError */
 export function placementConfig(given: Partial<PlacementConfig> = {}): PlacementConfig {
   const config = { ...defaultPlacementConfig, ...given }
   for (const name of placementOptionNames) {

@@ -146,7 +146,7 @@ export function text<Key extends string>(key: Key, defaultValue: string, doc: st
   }
 }
 
-/** A server URL, or one of the keywords in `words`. */
+/** A server URL, or one of the keywords in `keywords`. */
 export function url<Key extends string>(
   key: Key,
   defaultValue: string,
@@ -166,7 +166,7 @@ export function ignored<T, Key extends string>(option: PlacementOption<T, Key>):
   return { ...option, isIgnored: true }
 }
 
-/** For values that need no parsing. */
+/** Creates the `parse` and `isValid` functions of an option whose values are validated but need no conversion. */
 function checked<T>(allows: (value: unknown) => boolean): Pick<PlacementOption<T>, 'read' | 'allows'> {
   return { allows, read: (value) => (allows(value) ? (value as T) : undefined) }
 }

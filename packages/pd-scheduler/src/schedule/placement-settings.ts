@@ -24,7 +24,7 @@ export interface PlacementSettingsDeps {
 /** An option value with a TTL. Persisted as JSON. */
 export interface TemporaryOption {
   readonly value: unknown
-  /** Unix ms. */
+  /** Expiry time in Unix ms. */
   readonly untilMs: number
 }
 
@@ -57,7 +57,7 @@ export class PlacementSettings {
   /** When the first temporary value expires, Unix ms. */
   #currentUntilMs = 0
 
-  /** @param given the startup options @throws InvalidPlacementConfigError */
+  /** @param startup the startup options @throws InvalidPlacementConfigError */
   constructor(deps: PlacementSettingsDeps, given: Partial<PlacementConfig>) {
     this.#deps = deps
     this.given = given

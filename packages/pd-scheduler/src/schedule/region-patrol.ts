@@ -2,7 +2,10 @@ import type { Clock, Instant } from '@stratakv/core'
 import type { RegionState } from '../region-state.ts'
 import type { RegionLookup } from '../regions-info.ts'
 
-/** At this rate, a million regions take about eight minutes. Regions are also checked on each heartbeat. */
+/**
+ * Number of regions checked per round. At this rate, a pass over a million regions takes about eight minutes. Regions
+ * are also checked on each heartbeat.
+ */
 const regionsPerRound = 1024
 /**
  * Minimum interval between the starts of two passes. Otherwise a small cluster would be scanned needlessly twice a
@@ -24,7 +27,7 @@ export class RegionPatrol {
     this.#nextPassAt = clock.now()
   }
 
-  /** The regions of this round; none while a new pass is not due. */
+  /** Returns the batch of regions for this round. It is empty between passes. */
   next(regions: RegionLookup): RegionState[] {
     const now = this.#clock.now()
     if (this.#from.length === 0) {

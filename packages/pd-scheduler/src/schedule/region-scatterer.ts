@@ -14,7 +14,7 @@ interface GroupCounts {
   readonly leaders: Map<StoreId, number>
 }
 
-export type ScatterResult = OperatorPlan | 'unfit' | 'in-place'
+export type ScatterResult = OperatorPlan | 'ineligible' | 'in-place'
 
 /**
  * Spreads a group of regions (such as those of one table) evenly over the stores, ignoring all other regions. It tracks
@@ -24,12 +24,12 @@ export class RegionScatterer {
   readonly #groups = new Map<string, GroupCounts>()
 
   /**
-   * `unfit`: the region is unhealthy, has an operator, or its leader has no heartbeat stream. `in-place`: nothing needs
-   * to move.
+   * Plans to scatter one region. Returns `ineligible` if the region is unhealthy, has an operator, or its leader has no
+   * heartbeat stream, and `in-place` if nothing needs to move.
    */
   plan(state: RegionState, group: string, view: ClusterView): ScatterResult {
-    if (!isHealthyAndReplicated(state, view) || view.hasOperator(state.region.id)) return 'unfit'
-    if (!view.hasLeaderStream(state)) return 'unfit'
+    if (!isHealthyAndReplicated(state, view) || view.hasOperator(state.region.id)) return 'ineligible'
+    if (!view.hasLeaderStream(state)) return 'ineligible'
     const counts = this.#group(group)
     const currentStores = storeIds(state.region.peers)
     const moved = currentStores.reduce(

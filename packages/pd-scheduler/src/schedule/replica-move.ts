@@ -6,8 +6,8 @@ import { isHealthyAndReplicated, placementOf, storeIds } from './region-health.t
 import { filterTargetStore, leaderCandidates } from './store-filters.ts'
 
 /**
- * Stores whose state and the placement rules allow them to take over the replica on `source`. Empty if the region is
- * unhealthy, has an operator, or its leader has no heartbeat stream.
+ * Returns the stores that may take over the replica on `source`, given their state and the placement rules. Empty if
+ * the region is unhealthy, has an operator, or its leader has no heartbeat stream.
  */
 export function replicaTargets(view: ClusterView, state: RegionState, source: StoreView): StoreView[] {
   const { region, approximateSizeMiB: sizeMiB } = state
@@ -16,7 +16,7 @@ export function replicaTargets(view: ClusterView, state: RegionState, source: St
   return view.stores.filter((store) => canAcceptReplica(view, state, source, store))
 }
 
-/** True if its state and the placement rules allow `target` to take over the replica on `source`. */
+/** True if the state of `target` and the placement rules allow it to take over the replica on `source`. */
 export function canAcceptReplica(view: ClusterView, state: RegionState, source: StoreView, target: StoreView): boolean {
   return (
     !storeIds(state.region.peers).includes(target.id) &&
@@ -26,8 +26,8 @@ export function canAcceptReplica(view: ClusterView, state: RegionState, source: 
 }
 
 /**
- * Plans to move one replica to one of {@link replicaTargets}. If it is the leader, leadership follows it where
- * possible.
+ * Plans to move one replica to one of {@link replicaTargets}. If the replica is the leader, the new peer becomes the
+ * leader where possible.
  */
 export function replicaMove(
   view: ClusterView,

@@ -36,7 +36,7 @@ export function checkRules(
   )
 }
 
-/** A store for a new peer. */
+/** The store selected for a new peer. */
 interface NewPeer {
   readonly storeId: StoreId
   readonly votes: boolean
@@ -66,7 +66,7 @@ class RuleCheck {
     this.#voters = state.region.peers.filter(isVoter)
   }
 
-  /** Removes a peer that no rule needs, once the others can do without it. */
+  /** Removes an orphan peer (a peer that no rule needs), if the remaining voters keep a healthy quorum. */
   fixOrphanPeer(): OperatorPlan | undefined {
     const { fits, orphanPeers } = this.#fit
     if (!fits.every(isRuleSatisfied)) return undefined
@@ -85,7 +85,7 @@ class RuleCheck {
     if (!this.#view.config.enableMakeUpReplica) return undefined
     const isLearner = ({ rule }: RuleFit) => Number(rule.role === 'learner')
     const lacking = this.#fit.fits.filter(({ rule, peers }) => peers.length < rule.count)
-    // Without enough voters a region can lose its data, so they come first.
+    // Add voters before learners: a region with too few voters is at risk of losing data.
     for (const { rule, peers } of lacking.sort((left, right) => isLearner(left) - isLearner(right))) {
       const target = this.#selectStore(peers, rule) ?? this.#selectStoreBySwap(rule)
       if (target !== undefined) return this.#plan('add-rule-peer', { add: target })

@@ -26,8 +26,8 @@ export interface SchedulerControllerDeps {
 }
 
 /**
- * PD's diagnostic status. `scheduling`: it has just started moves. `pending`: moves are needed but blocked. `normal`:
- * nothing needs to move.
+ * PD's diagnostic status. `scheduling`: the scheduler has just started operators. `pending`: operators are needed but
+ * blocked. `normal`: nothing needs to move.
  */
 export type SchedulerActivity = 'paused' | 'scheduling' | 'pending' | 'normal'
 
@@ -40,7 +40,7 @@ export interface SchedulerStatus {
   readonly activity: SchedulerActivity
   /** One sentence on the last run's result or blocker. Empty before the first run. */
   readonly summary: string
-  /** Moves that are still needed, as far as the scheduler knows. */
+  /** The scheduler's estimate of the number of operators that are still needed. */
   readonly pendingMoves: number
   /** When `summary` was last updated, Unix ms; 0 before the first run. */
   readonly updatedAtMs: number
@@ -60,7 +60,7 @@ export class SchedulerController {
   #scheduler: ClusterScheduler
   #pausedUntilMs = 0
   #dueAt: Instant
-  /** From the last result. */
+  /** Copied from the last {@link ScheduleResult}. */
   #hasFixedInterval = false
   #nextRunMs = 0
   #activity: SchedulerActivity = 'normal'
@@ -91,7 +91,7 @@ export class SchedulerController {
     })
     this.#waiting = telemetry.gauge({
       name: 'pd_scheduler_waiting_moves',
-      help: 'Estimated number of moves that a scheduler still has to make.',
+      help: 'Estimated number of operators that a scheduler still has to create.',
       labels: ['name'],
     })
     this.#allowed.set(1, scheduler.name, 'allow')
@@ -130,7 +130,7 @@ export class SchedulerController {
     this.#dueAt = this.#deps.clock.now()
   }
 
-  /** To be called when the scheduler was removed. */
+  /** Resets the metrics. Called after the scheduler has been removed. */
   close(): void {
     this.#allowed.set(0, this.#scheduler.name, 'allow')
     this.#waiting.set(0, this.#scheduler.name)
@@ -169,8 +169,8 @@ export class SchedulerController {
     this.#allowed.set(1, name, 'allow')
     const { limitKey, limit, runningCount, freeSlots } = this.#deps.quotaOf(kind, maxRunning)
     if (freeSlots <= 0) {
-      const waiting = this.#pendingMoves > 0 ? `; ${this.#pendingMoves} moves pending` : ''
-      const reached = limitKey === undefined ? `${limit} moves are in flight` : `${limitKey} ${limit} is reached`
+      const waiting = this.#pendingMoves > 0 ? `; ${this.#pendingMoves} operators pending` : ''
+      const reached = limitKey === undefined ? `${limit} operators are in flight` : `${limitKey} ${limit} is reached`
       this.#explain('pending', limit === 0 ? `${limitKey} is 0` : `${reached}${waiting}`)
       return this.#hasFixedInterval ? this.#nextRunMs : limitCheckMs
     }
@@ -195,8 +195,9 @@ export class SchedulerController {
     this.#waiting.set(this.#pendingMoves, this.#scheduler.name)
     const activity = startedCount > 0 ? 'scheduling' : this.#pendingMoves > 0 ? 'pending' : 'normal'
     if (result.explanation !== undefined) this.#explain(activity, result.explanation)
-    else if (startedCount > 0) this.#explain(activity, `${startedCount} moves started; ${this.#pendingMoves} remaining`)
-    else this.#explain('pending', 'all moves are currently blocked by store-limit')
+    else if (startedCount > 0)
+      this.#explain(activity, `${startedCount} operators started; ${this.#pendingMoves} remaining`)
+    else this.#explain('pending', 'all operators are currently blocked by store-limit')
   }
 
   #explain(activity: SchedulerActivity, summary: string): void {

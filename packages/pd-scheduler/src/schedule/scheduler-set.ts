@@ -18,7 +18,7 @@ import { schedulerTypes } from './schedulers/scheduler-types.ts'
 export interface SchedulerSetDeps extends SchedulerControllerDeps {
   readonly metadata: Metadata
   readonly values: PersistedValues
-  /** Runs one change at a time. */
+  /** Serializes metadata changes. */
   readonly queue: SerialQueue
   /** Called when the set of stores that are paused for leader transfer may have changed. */
   onPausedStores(): void
@@ -60,7 +60,7 @@ export class SchedulerSet {
     return this.#problems
   }
 
-  /** The schedulers that are in use, in order of their names. */
+  /** Returns the status of the active schedulers, sorted by name. */
   list(): SchedulerStatus[] {
     return [...this.#controllers.keys()].sort().map((name) => this.status(name))
   }
@@ -84,7 +84,8 @@ export class SchedulerSet {
 
   /**
    * Adds a scheduler from an API request. For evict-leader and grant-leader, which have one scheduler for several
-   * stores, the request adds a store to the existing scheduler. Resolves to the scheduler's name when that is saved.
+   * stores, the request adds a store to the existing scheduler. Resolves to the scheduler's name when the change is
+   * durable.
    * @throws UnknownSchedulerTypeError, InvalidSchedulerError, SchedulerExistsError, StoreNotFoundError
    */
   async add(typeName: string, request: SchedulerSettings): Promise<string> {
@@ -105,7 +106,8 @@ export class SchedulerSet {
   }
 
   /**
-   * Changes the settings of an existing scheduler. Resolves when the change is durable, to false if nothing changed.
+   * Changes the settings of an existing scheduler. Resolves to true when the change is durable, or to false if nothing
+   * changed.
    * @throws SchedulerNotFoundError, InvalidSchedulerError, StoreNotFoundError
    */
   async configure(name: string, request: SchedulerSettings): Promise<boolean> {
@@ -121,8 +123,8 @@ export class SchedulerSet {
   }
 
   /**
-   * Removes one store from a scheduler's settings. If it was the last one, the scheduler is removed. Resolves when that
-   * is saved.
+   * Removes one store from a scheduler's settings. If it was the last store, the scheduler is removed. Resolves when
+   * the change is durable.
    * @returns `last` if it was the last store, otherwise `more`
    * @throws SchedulerNotFoundError, SchedulerStoreNotFoundError
    */
@@ -140,7 +142,7 @@ export class SchedulerSet {
     })
   }
 
-  /** Removes a scheduler. Resolves when that is saved. @throws SchedulerNotFoundError */
+  /** Removes a scheduler. Resolves when the change is durable. @throws SchedulerNotFoundError */
   async remove(name: string): Promise<void> {
     checkArgument('name', name, is.string)
     return this.#deps.queue.run(async () => {
@@ -168,8 +170,9 @@ export class SchedulerSet {
   }
 
   /**
-   * Runs each scheduler that is due. If `finished`, an operator that has just finished, is given, only the schedulers that
-   * it wakes are run: when many operators finish together, the others should see all the freed slots in one run.
+   * Runs each scheduler that is due.
+   * @param finished an operator that has just finished. If given, only the schedulers that it wakes are run, so that
+   * when many operators finish together, the other schedulers see all the freed slots in one run.
    */
   run(finished?: Operator): void {
     for (const controller of this.#controllers.values()) {
@@ -254,7 +257,8 @@ export class SchedulerSet {
       .run(async () => {
         if (this.#controllers.get(name)?.scheduler === scheduler) await this.#save(name, { isRemoved: false, settings })
       })
-      // Other callers will see the write error. After a restart, the scheduler makes the decision again.
+      // Ignore the write error, which other commits report. After a restart, the scheduler makes the same decision
+      // again.
       .catch(() => undefined)
   }
 

@@ -10,8 +10,8 @@ export interface FilterRejection {
 }
 
 /**
- * A store with few regions and this much free space is never low on space, whatever its free space ratio. For test
- * clusters.
+ * A store with fewer than `initialMaxRegionCount` regions and more than this much free space is never considered low on
+ * space, regardless of its free space ratio. This helps small test clusters.
  */
 const minFreeSpaceBytes = 8 * 2 ** 30
 const fewRegions = 30
@@ -32,7 +32,7 @@ export function filterTargetStore(store: StoreView, sizeMiB: number, view: Clust
 }
 
 function isLowOnSpace({ capacityBytes, availableBytes, load }: StoreView, lowSpaceRatio: number): boolean {
-  // A store without a disk, as in memory, reports no capacity. Nothing is known about its space.
+  // An in-memory store reports a capacity of 0, so its free space is unknown.
   if (capacityBytes === 0) return false
   if (load.regionCount < fewRegions && availableBytes > minFreeSpaceBytes) return false
   return availableBytes / capacityBytes < 1 - lowSpaceRatio
@@ -50,8 +50,8 @@ export function canHoldLeaders(store: StoreView | undefined): store is StoreView
 }
 
 /**
- * How isolated a store is from others by its labels. One difference at a higher level outweighs any number of
- * differences at lower levels (pd v6.1.0, server/core/store.go, DistinctScore).
+ * Scores how isolated a store is from `others`, based on location labels. One difference at a higher level outweighs
+ * any number of differences at lower levels (pd v6.1.0, server/core/store.go, DistinctScore).
  */
 export function distinctScore(
   store: StoreView,

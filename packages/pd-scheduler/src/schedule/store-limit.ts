@@ -2,25 +2,30 @@ import type { Instant, StoreId } from '@stratakv/core'
 
 export type StoreLimitType = 'add-peer' | 'remove-peer'
 
-/** Cost of one large replica. A bucket holds as much, so that one large replica can move immediately (pd v6.1.0, server/core/storelimit). */
+/**
+ * Token cost of adding or removing a replica of a large region. It is also the minimum bucket capacity, so that one
+ * such replica can move immediately (pd v6.1.0, server/core/storelimit).
+ */
 const largeCost = 1000
 const smallCost = 200
 const largeAboveMiB = 20
 const emptyUpToMiB = 1
 const minuteMs = 60_000
 
-/** Cost of adding or removing a replica; 0 when there is next to nothing to copy. */
+/** Token cost of adding or removing a replica; 0 for an empty region. */
 export function moveCost(sizeMiB: number): number {
   if (sizeMiB <= emptyUpToMiB) return 0
   return sizeMiB > largeAboveMiB ? largeCost : smallCost
 }
 
-/** Limits how fast replicas are added to a store and removed from it, with a token bucket for each. */
+/**
+ * Limits how fast replicas are added to a store and removed from it, with one token bucket per store and limit type.
+ */
 export class StoreLimits {
   readonly #perMinute: (id: StoreId, flow: StoreLimitType) => number
   readonly #buckets = new Map<string, { tokens: number; at: Instant }>()
 
-  /** @param perMinute returns a store's current limit, in large replicas per minute */
+  /** @param perMinute returns a store's current limit, in replicas of large regions per minute */
   constructor(perMinute: (id: StoreId, flow: StoreLimitType) => number) {
     this.#perMinute = perMinute
   }
@@ -29,7 +34,10 @@ export class StoreLimits {
     return this.#tokens(id, flow, now) >= moveCost(sizeMiB)
   }
 
-  /** Consumes the tokens for a move. The bucket may go negative if `isAvailable` was not checked first. */
+  /**
+   * Consumes the tokens for adding or removing a replica. The bucket may go negative if `isAvailable` was not checked
+   * first.
+   */
   take(id: StoreId, flow: StoreLimitType, sizeMiB: number, now: Instant): void {
     const cost = moveCost(sizeMiB)
     if (cost === 0) return

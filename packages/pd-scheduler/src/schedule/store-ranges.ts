@@ -13,7 +13,7 @@ export interface StoreRanges {
 /** Maximum number of stores per scheduler. */
 const maxStores = 1000
 
-/** Name of the field in the settings, as in PD. */
+/** The settings field that maps store ids to key ranges, as in PD. */
 const field = 'store-id-ranges'
 
 type StoreRangesJson = Readonly<Record<string, readonly KeyRangeJson[]>>
@@ -34,7 +34,10 @@ export function storeRangesOf(scheduler: string, settings: SchedulerSettings): S
   return stores.sort((left, right) => left.id - right.id)
 }
 
-/** The store of a request `{"store_id": 4}`. @throws InvalidSchedulerError, StoreNotFoundError */
+/**
+ * Parses and checks the store id in a request such as `{"store_id": 4}`. @throws InvalidSchedulerError,
+ * StoreNotFoundError
+ */
 export function requestedStore(scheduler: string, request: SchedulerSettings, view: ClusterView): StoreId {
   const id = request.store_id
   if (typeof id !== 'number' || !Number.isSafeInteger(id))
@@ -49,7 +52,10 @@ export function withStore(current: SchedulerSettings, id: StoreId, ranges: unkno
   return { ...current, [field]: { ...known, [String(id)]: ranges ?? known[String(id)] ?? [allKeysJson] } }
 }
 
-/** The settings without a store. @returns undefined when it was the last one @throws SchedulerStoreNotFoundError */
+/**
+ * Returns a copy of the settings without the given store. @returns undefined if it was the last store @throws
+ * SchedulerStoreNotFoundError
+ */
 export function withoutStore(
   scheduler: string,
   current: SchedulerSettings,

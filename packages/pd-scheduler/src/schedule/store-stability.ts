@@ -1,9 +1,15 @@
 import type { Instant, StoreId } from '@stratakv/core'
 
 export interface StabilityOptions {
-  /** Number of consecutive flaps (short healthy periods) after which a store is still trusted immediately. */
+  /**
+   * Number of consecutive flaps (short healthy periods) at which a recovered store starts having to wait before it
+   * counts as stable.
+   */
   readonly toleratedFlaps: number
-  /** How long a store must stay healthy after the next flap. It doubles with each flap, up to `maxWaitMs`. */
+  /**
+   * Initial time that a flapping store must stay healthy to count as stable. It doubles with each further flap, up to
+   * `maxWaitMs`.
+   */
   readonly waitMs: number
   readonly maxWaitMs: number
 }
@@ -20,9 +26,9 @@ interface HealthHistory {
 }
 
 /**
- * Flap damping: decides when a recovered store can be trusted again. A store with a long healthy record is trusted as
- * soon as it recovers. A flapping store must stay healthy for longer each time, so that leaders do not bounce back and
- * forth.
+ * Flap damping: decides when a recovered store counts as stable again. A store that had been healthy for a long time is
+ * stable as soon as it recovers. A flapping store must stay healthy for longer each time, so that leaders do not bounce
+ * back and forth.
  *
  * The caller defines "healthy": for example, the store is up, or its disk is fast. The state is kept in memory only.
  */
@@ -38,7 +44,7 @@ export class StoreStability {
   observe(id: StoreId, isHealthy: boolean, now: Instant): void {
     const history = this.#histories.get(id)
     if (history === undefined) {
-      // There is no history yet, so assume a clean record.
+      // There is no history yet, so assume that the store has never flapped.
       this.#histories.set(id, { isHealthy, since: Number.NEGATIVE_INFINITY, flapCount: 0 })
       return
     }
@@ -57,7 +63,7 @@ export class StoreStability {
     return history === undefined || (history.isHealthy && now - history.since >= this.#waitMs(history))
   }
 
-  /** Drops stores that are not in the list. */
+  /** Drops the history of all stores that are not in `ids`. */
   keepOnly(ids: ReadonlySet<StoreId>): void {
     for (const id of this.#histories.keys()) if (!ids.has(id)) this.#histories.delete(id)
   }

@@ -3,24 +3,28 @@ import type { StoreView } from './cluster-view.ts'
 
 /** Initial number of concurrent transfers per store. It doubles with each round of fast transfers. */
 const initialCount = 8
-/** At 50 ms a transfer this is 2,500 leaders a second. More would only lengthen queues. */
+/**
+ * Maximum window. At 50 ms per transfer it allows 2,500 transfers per second; a larger window would only lengthen
+ * queues.
+ */
 const maxCount = 128
 /**
- * PD's default limit. Transfers continue at this concurrency however slow the stores are, because balancing may be what
- * relieves them.
+ * Minimum window, equal to PD's default limit. Transfers continue at this concurrency however slow the stores are,
+ * because balancing may be what relieves them.
  */
 const minCount = 4
 /** A transfer is slow if it takes more than twice the shortest duration plus this slack, which absorbs noise. */
 const transferSlackMs = 10
 /**
- * A transfer that took this long was resent because the first command was lost, which says nothing about congestion.
+ * Transfers that take at least this long are ignored as samples: their first command was lost and resent, which does
+ * not indicate congestion.
  */
 const minLostMs = 2000
 /** Writes are slow if they wait more than 1.5 times the baseline plus this slack. */
 const clientSlackMs = 5
 /** A slow store that has sent no heartbeat for this long no longer throttles transfers. */
 const slowStoreExpiryMs = 30_000
-/** Each healthy store heartbeat raises the ceiling by this many transfers. */
+/** Amount by which each healthy store heartbeat raises the latency-based window limit. */
 const countStep = 16
 
 /** A store whose client latency is above its baseline. */
@@ -31,16 +35,16 @@ export interface SlowStore {
   readonly baselineMs: number
 }
 
-/** Fewer transfers a second than this do not make a store slow. */
+/** Minimum transfer rate, per second, at which transfers are considered a possible cause of store slowness. */
 const busyPerSecond = 10
 
 interface StoreHistory {
   reportedAtMs: number
-  /** True if many leaders had moved before that heartbeat. */
+  /** True if the transfer rate was at least `busyTransfersPerSecond` in the interval before the last heartbeat. */
   wasBusy: boolean
   /** Number of finished transfers at the store's last heartbeat. */
   finishedCount: number
-  /** The baseline of each measure while no leaders move, in ms. */
+  /** The baseline of each latency metric while no transfers are running, in ms. */
   readonly baselines: Map<SlowStore['measure'], number>
 }
 
@@ -59,8 +63,8 @@ export class TransferWindow {
   #minDurationMs = Number.POSITIVE_INFINITY
   #finishedCount = 0
   /**
-   * Transfers finished in the current round, which is one window long. Rounds are judged as a whole, because single
-   * transfers are slow for many reasons.
+   * Transfers finished in the current round, which is one window long. Congestion is evaluated per round, because a
+   * single transfer can be slow for many reasons.
    */
   #roundCount = 0
   /** The shortest duration in the current round. */
@@ -93,7 +97,7 @@ export class TransferWindow {
     this.#roundMs = Number.POSITIVE_INFINITY
   }
 
-  /** Even the quickest transfer of a round was slow. */
+  /** Shrinks the window. Called when even the fastest transfer of a round was slow. */
   #slowDown(): void {
     this.#isProbing = false
     // At the minimum window, concurrency is not the cause: the stores are busy with other work.
@@ -125,7 +129,7 @@ export class TransferWindow {
     const slow = (['proposeWaitMs', 'loopDelayMs'] as const)
       .map((measure) => detectSlowness(store, measure, history, isIdle))
       .find((found) => found !== undefined)
-    // A store that is slow although no leaders move is not helped by moving them more slowly.
+    // If transfers are not the cause of the slowness, throttling them does not help.
     if (slow !== undefined && isAboutTransfers) {
       this.#slow.set(store.id, slow)
       this.#ceiling = Math.max(minCount, this.count / 2)

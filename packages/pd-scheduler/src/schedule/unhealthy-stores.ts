@@ -9,23 +9,23 @@ import { StoreStability } from './store-stability.ts'
 export interface EvictionPolicy {
   /** PD's operator description for the transfers. */
   readonly reason: string
-  /** The stores that should lose their leaders now. */
+  /** Selects the stores whose leaders should be evicted now. */
   unhealthy(stores: readonly StoreView[]): readonly StoreView[]
   /** True if the store has fully recovered. Between unhealthy and recovered, a store keeps its previous state. */
   isHealthy(store: StoreView): boolean
-  /** E.g. `store 2 is slow`. */
+  /** Describes the store's problem, such as `store 2 is slow`. */
   describe(id: StoreId): string
   /** The status message when no store is affected. */
   readonly idleMessage: string
 }
 
 /**
- * A store that fails a second time within minutes must stay healthy for this long. The time doubles with each further
- * failure.
+ * Flap damping. A store that fails a second time within minutes must stay healthy for `waitMs` before it gets leaders
+ * again. The wait doubles with each further failure.
  */
 const stability = { toleratedFlaps: 1, waitMs: 300_000, maxWaitMs: 3_600_000 }
 
-/** Stores report every 10 s. */
+/** Interval between runs. Stores report their stats every 10 s. */
 const pollIntervalMs = 1000
 
 const field = 'evict-stores'
@@ -86,7 +86,7 @@ class UnhealthyStoreEvictor implements ClusterScheduler {
     }
   }
 
-  /** The stores that must have no leaders from now on. */
+  /** Returns the stores that are to be evicted or to remain evicted. */
   #selectStores({ stores }: ClusterView, { now }: ScheduleContext): readonly StoreId[] {
     const unhealthy = new Set(this.#policy.unhealthy(stores).map(({ id }) => id))
     const evicted = stores.filter((store) => {

@@ -95,7 +95,7 @@ export function clusterBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
       await pd.reportResolvedTs(request.storeId, request.minResolvedTs)
       return {}
     }),
-    // These two RPCs only announce a split. The region cache is updated by the heartbeats that follow.
+    // These two RPCs only report a split. The region cache is updated by the heartbeats that follow.
     bindCall(pd, pdMethods.reportSplit, ReportSplitResponse, 'bootstrapped', ({ left, right }) => {
       checkAdjacent([required(left, 'missing left region'), required(right, 'missing right region')])
       return {}

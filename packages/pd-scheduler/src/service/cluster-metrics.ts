@@ -6,7 +6,7 @@ import type { StoreRecord, StoreStateName } from '../stores.ts'
 import { hotRegions, hotRegionsOn } from './hot-spot-routes.ts'
 import { regionChecks } from './region-routes.ts'
 
-/** A store counts as slow from this slow score on, as in PD. */
+/** Minimum slow score at which a store counts as slow, as in PD. */
 const minSlowScore = 80
 
 const countOfState: Readonly<Record<StoreStateName, string>> = {

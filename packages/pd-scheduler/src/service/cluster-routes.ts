@@ -54,8 +54,8 @@ export function clusterRoutes(pd: EmbeddedPlacementDriver): Route[] {
       handle: (call) => regionStatsJson(regions.scan(keyOf(call, 'start_key'), keyOf(call, 'end_key'), 0)),
     },
     {
-      // 0 until the stores report it (raftstore.report-min-resolved-ts-interval). `is_real_time` indicates whether
-      // clients can use the value.
+      // The value is 0 until the stores report it (raftstore.report-min-resolved-ts-interval). `is_real_time`
+      // indicates whether clients can use it.
       method: 'GET',
       path: '/min-resolved-ts',
       handle: () => {

@@ -91,7 +91,7 @@ function sectionJson(section: Section, config: PlacementConfig): { readonly [key
   return Object.fromEntries(entries)
 }
 
-/** Includes the store limits and the schedulers, as in PD. */
+/** The `schedule` section. As in PD, it includes the store limits and the schedulers. */
 function scheduleJson(pd: EmbeddedPlacementDriver): Json {
   const schedulers = pd.coordinator.schedulers.list()
   return {
@@ -169,13 +169,13 @@ async function changeConfig(pd: EmbeddedPlacementDriver, { body, query }: RouteR
   return updatedMessage
 }
 
-/** Store limits have different names when they are set with a TTL. */
+/** Aliases that tools use for the store limit options when setting them with a TTL. */
 const temporaryNames: Readonly<Record<string, string>> = {
   'default-add-peer': placementOptions.addPeerPerMinute.key,
   'default-remove-peer': placementOptions.removePeerPerMinute.key,
 }
 
-/** With a TTL, tools may send numbers as strings. */
+/** Normalizes one entry of a request with a TTL: resolves aliases, and converts numbers that were sent as strings. */
 function temporaryValue([name, value]: [string, unknown]): [string, unknown] {
   const isNumber = typeof value === 'string' && /^\d+(\.\d+)?$/.test(value)
   return [temporaryNames[name] ?? name, isNumber ? Number(value) : value]
@@ -214,7 +214,7 @@ function findOption(key: string): PlacementOptionName | undefined {
   })
 }
 
-/** A change to an option with an active TTL value would appear to have no effect. */
+/** Rejects changes to options with an active TTL value, because the change would appear to have no effect. */
 function rejectIfTtlActive(pd: EmbeddedPlacementDriver, changes: Partial<PlacementConfig>): void {
   const hidden = (Object.keys(changes) as PlacementOptionName[]).find((name) => pd.settings.isTemporary(name))
   if (hidden === undefined) return

@@ -15,10 +15,13 @@ const forwardedPaths: ReadonlySet<string> = new Set(Object.values(etcdKvMethods)
 /** Marks a forwarded call with the name of the forwarding member. PD uses the same header for HTTP requests. */
 const forwarderHeader = 'pd-redirector'
 
-/** etcd itself times such requests out after 7 s. */
+/** Timeout of a forwarded call. It is longer than etcd's own request timeout of 7 s. */
 const timeoutMs = 10_000
 
-/** True for etcd KV RPCs. etcd serves them on every member, so its clients do not look for the leader. */
+/**
+ * True for the RPCs that followers forward to the leader: the etcd KV RPCs. etcd serves them on every member, so its
+ * clients do not look for the leader.
+ */
 export function isForwarded({ path }: Pick<MethodDefinition<unknown, unknown>, 'path'>): boolean {
   return forwardedPaths.has(path)
 }

@@ -87,7 +87,7 @@ function bindEtcd<Req, Res>(
   })
 }
 
-/** The term is always reported as 1. */
+/** Builds an etcd response header. The Raft term is always reported as 1. */
 function header(pd: EmbeddedPlacementDriver, revision: number): ResponseHeader {
   return { clusterId: pd.id, memberId: pd.memberId, revision, raftTerm: 1 }
 }

@@ -25,8 +25,8 @@ export function regionHeartbeatBinding(pd: EmbeddedPlacementDriver): MethodBindi
     const waiting: RegionHeartbeatResponse[] = []
     let binding: HeartbeatStream | undefined
     const reply = (message: RegionHeartbeatResponse): boolean => {
-      // Some clients never read, such as PD's own heartbeat benchmark. Dropped steps are resent if they are still
-      // needed.
+      // Some clients, such as PD's own heartbeat benchmark, never read responses, so the queue is bounded. Dropped
+      // steps are resent if they are still needed.
       if (ended || waiting.length >= maxQueuedOperators) return false
       if (full) waiting.push(message)
       else full = !stream.write(message)
@@ -42,7 +42,10 @@ export function regionHeartbeatBinding(pd: EmbeddedPlacementDriver): MethodBindi
         }),
       )
     }
-    /** Called before the heartbeat is handled, so that this stream receives the steps that the heartbeat triggers. */
+    /**
+     * Binds this stream to a store. Called before the heartbeat is handled, so that the stream receives the steps that
+     * the heartbeat triggers.
+     */
     const bindStream = (storeId: StoreId) => {
       if (storeId === 0 || pd.storeRecord(storeId) === undefined) return
       if (binding !== undefined && (!binding.isReplaced || pd.coordinator.streams.hasStream(binding.storeId))) return
@@ -91,7 +94,7 @@ export function regionHeartbeatBinding(pd: EmbeddedPlacementDriver): MethodBindi
   })
 }
 
-/** TiKV opens this stream when it starts, even if buckets are turned off. */
+/** The ReportBuckets stream. TiKV opens it at startup, even if region buckets are disabled. */
 export function reportBucketsBinding(pd: EmbeddedPlacementDriver): MethodBinding {
   return streaming(pdMethods.reportBuckets, (stream) => {
     let ended = false

@@ -24,7 +24,7 @@ export function hotSpotRoutes(pd: EmbeddedPlacementDriver): Route[] {
   ]
 }
 
-/** All stores when no ids are given. @throws HttpError */
+/** Looks up stores by id. Returns all stores if `ids` is empty. @throws HttpError */
 function findStores(pd: EmbeddedPlacementDriver, ids: readonly string[]): readonly StoreRecord[] {
   if (ids.length === 0) return pd.storeRecords({ includeTombstones: false })
   return ids.map((id) => {

@@ -75,7 +75,7 @@ export function storeJson(pd: EmbeddedPlacementDriver, record: StoreRecord): Jso
   }
 }
 
-/** A weight of 0 would make every score infinite. */
+/** Clamps a weight to a small positive value, because scores are divided by it. */
 function weightOf(weight: number): number {
   return Math.max(weight, 1e-6)
 }

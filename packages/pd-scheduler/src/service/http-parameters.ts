@@ -13,7 +13,7 @@ import { HttpError, isInvalidRequest, type RouteRequest } from './http-routes.ts
 const defaultRegionLimit = 16
 const maxRegionLimit = 10_240
 
-/** The path's `{id}`. @throws HttpError */
+/** Parses the `{id}` path parameter. @throws HttpError */
 export function idParameter(call: RouteRequest): number {
   const text = call.parameter('id')
   const id = Number(text)

@@ -17,7 +17,7 @@ const heatmapTypes: Readonly<Record<string, readonly (keyof Traffic)[]>> = {
 
 const maxRowCount = 1536
 const defaultRangeSeconds = 6 * 3600
-/** Building a heatmap yields to the event loop after this long. */
+/** Maximum time that building a heatmap may run before it yields to the event loop. */
 const maxBusyMs = 5
 
 /**
@@ -63,7 +63,7 @@ async function serializeHeatmap(
     await yieldIfDue()
   }
   const timeAxis = timesMs.map((ms) => Math.round(ms / 1000))
-  // TiDB Dashboard uses table names as labels where it knows them, and the key otherwise.
+  // TiDB Dashboard labels keys with table names where it can, and otherwise with the key itself, as is done here.
   const keyAxis = keys.map((key) => toHex(key).toLowerCase()).map((key) => ({ key, labels: [key] }))
   const gaps = columns.flatMap((column, index) => (column === undefined ? [index] : []))
   const [times, axis] = [JSON.stringify(timeAxis), JSON.stringify(keyAxis)]

@@ -9,7 +9,7 @@ import {
   KeyspaceStateError,
 } from '../keyspace-errors.ts'
 
-/** PD's error codes for client errors. PD's messages start with them, and tools match on them. */
+/** PD's error code prefixes for errors that the client causes. Tools match on these prefixes. */
 const pdNames: ReadonlyMap<unknown, string> = new Map<unknown, string>([
   [KeyspaceNotFoundError, '[PD:keyspace:ErrKeyspaceNotFound]'],
   [KeyspaceExistsError, '[PD:keyspace:ErrKeyspaceExists]'],

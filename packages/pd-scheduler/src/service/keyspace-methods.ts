@@ -73,8 +73,8 @@ function keyspaceMessage(keyspace: Keyspace): KeyspaceMeta {
 }
 
 /**
- * The keyspace id of a request; 0 if unset, as in protobuf. API V3 uses identities instead of ids, which are not
- * supported yet.
+ * The keyspace id of a request; 0 if unset, as in protobuf. The keyspace identities that API V3 uses instead of ids are
+ * not supported yet.
  */
 function idOf(keyspace: { readonly case: string; readonly value: unknown } | undefined): number {
   if (keyspace === undefined) return 0
@@ -82,7 +82,10 @@ function idOf(keyspace: { readonly case: string; readonly value: unknown } | und
   throw new HeaderError(ErrorType.INVALID_VALUE, 'the keyspace must be specified by id')
 }
 
-/** Namespaces belong to API V3. Ignoring one could return another tenant's keyspace of the same name. */
+/**
+ * Rejects requests with a namespace, which is an API V3 feature. Ignoring it could return another tenant's keyspace of
+ * the same name.
+ */
 function rejectNamespace(reference: NamespaceRef | undefined): void {
   if (reference?.namespace === undefined) return
   throw new HeaderError(

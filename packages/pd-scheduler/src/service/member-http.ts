@@ -32,7 +32,9 @@ export interface MemberHttpDeps {
 /** A member that does not respond within this time is reported as unhealthy. */
 const healthCheckTimeoutMs = 1000
 
-/** Membership paths. Every member serves reads of them, even while there is no leader. */
+/**
+ * Matches the membership and health paths. Every member serves GET requests for them, even while there is no leader.
+ */
 const memberPath = /^\/pd(\/api\/v1)?\/(members|leader|health|ping)(\/|$)/
 
 /**

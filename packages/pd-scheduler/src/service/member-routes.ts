@@ -2,7 +2,7 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { memberJson, protocolVersion } from './http-json.ts'
 import { HttpError, type Route } from './http-routes.ts'
 
-/** Liveness of the member, also at the addresses that older tools use. */
+/** Health check routes. They are also served under the legacy prefix that older tools use. */
 export function healthRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
     {
@@ -16,7 +16,10 @@ export function healthRoutes(pd: EmbeddedPlacementDriver): Route[] {
 
 /** Routes for `pd-ctl member` and the version of a standalone PD. They also work before the cluster is bootstrapped. */
 export function memberRoutes(pd: EmbeddedPlacementDriver): Route[] {
-  /** A standalone PD has no member to take over. PD rejects a resign request for the same reason. */
+  /**
+   * A standalone PD has no other member to transfer leadership to. Upstream PD rejects a resign request in that case
+   * too.
+   */
   const reject = () => {
     throw new HttpError(500, 'no other PD member can become the leader')
   }

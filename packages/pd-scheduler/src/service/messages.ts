@@ -18,7 +18,9 @@ export function storeMessage({ meta, lastHeartbeatMs }: StoreRecord): Store {
   return message
 }
 
-/** A missing region or leader gets id 0, which is later rejected with a specific error. */
+/**
+ * Converts a heartbeat message. A missing region or leader gets id 0, which is later rejected with a specific error.
+ */
 export function regionReportFromMessage(message: RegionHeartbeatRequest): RegionHeartbeat {
   return {
     region:

@@ -239,9 +239,9 @@ function keysOf({ keys = [] }: JsonObject): Uint8Array[] {
   }
 }
 
-function areAdjacent({ region: remaining }: RegionState, { region: right }: RegionState): boolean {
+function areAdjacent({ region: left }: RegionState, { region: right }: RegionState): boolean {
   const follows = (before: Uint8Array, after: Uint8Array) => before.length > 0 && equalBytes(before, after)
-  return follows(remaining.endKey, right.startKey) || follows(right.endKey, remaining.startKey)
+  return follows(left.endKey, right.startKey) || follows(right.endKey, left.startKey)
 }
 
 function idOf(call: RouteRequest): RegionId {

@@ -41,8 +41,8 @@ interface WithResponseHeader {
 }
 
 /**
- * Binds a unary PD RPC: checks `rule`, adds the response header, and returns each error in the header or as a gRPC
- * status, whichever clients expect.
+ * Binds a unary PD RPC: checks `precondition`, adds the response header, and returns each error in the header or as a
+ * gRPC status, whichever clients expect.
  */
 export function bindCall<Req extends WithRequestHeader, Res extends WithResponseHeader>(
   pd: EmbeddedPlacementDriver,
@@ -98,7 +98,7 @@ export function checkClusterId(pd: EmbeddedPlacementDriver, header: WithRequestH
 }
 
 /**
- * Converts an error to a header error if it has that form.
+ * Converts an error that PD reports in the response header to a {@link HeaderError}.
  * @throws RpcStatusError for other expected errors. Unexpected errors are rethrown unchanged, so that they get reported
  */
 export function toHeaderError(error: unknown): HeaderError {

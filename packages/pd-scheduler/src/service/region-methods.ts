@@ -43,7 +43,8 @@ export function regionBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
     bindCall(pd, pdMethods.scanRegions, ScanRegionsResponse, 'bootstrapped', ({ startKey, endKey, limit }) => {
       const found = routes.scan(startKey, endKey, Math.max(0, limit)).map((state) => regionFields(state, false))
       return {
-        // Old clients read the two parallel lists. An unknown leader is an empty peer there, so that the lists stay parallel.
+        // Old clients read the two parallel lists. An unknown leader is sent as an empty peer, so that the indexes
+        // still correspond.
         regionMetas: found.map(({ region }) => region as RegionMessage),
         leaders: found.map(({ leader }) => leader ?? Peer.create()),
         regions: found,
@@ -57,7 +58,10 @@ export function regionBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
   ]
 }
 
-/** The regions of all ranges, each once, in the order of the ranges. @throws HeaderError when `containAll` is set and there is a gap */
+/**
+ * Scans several ranges in order, and returns each region only once. @throws HeaderError if `containAll` is set and
+ * there is a gap
+ */
 function scanRanges(
   pd: EmbeddedPlacementDriver,
   ranges: readonly KeyRange[],
@@ -67,7 +71,7 @@ function scanRanges(
   const found: RegionState[] = []
   let previousEnd: Uint8Array | undefined
   for (const { startKey, endKey } of ranges) {
-    // PD rejects these too. Each repetition of a range would add all its regions to the response again.
+    // PD rejects overlapping ranges too. A repeated range would add all its regions to the response again.
     const overlaps = previousEnd !== undefined && (previousEnd.length === 0 || compareBytes(startKey, previousEnd) < 0)
     if (overlaps || (endKey.length > 0 && compareBytes(startKey, endKey) > 0)) {
       throw new HeaderError(ErrorType.UNKNOWN, 'invalid key range: ranges must be ascending and must not overlap')

@@ -84,7 +84,10 @@ function orNull(state: RegionState | undefined): Json {
   return state === undefined ? null : regionJson(state)
 }
 
-/** TiKV's defaults of `coprocessor.region-max-size` and `region-max-keys`: above one of them, a region is about to be split. */
+/**
+ * TiKV's defaults of `coprocessor.region-max-size` and `region-max-keys`. A region that exceeds either limit is about
+ * to be split.
+ */
 const maxRegionSizeMiB = 144
 const maxRegionKeyCount = 1_440_000
 

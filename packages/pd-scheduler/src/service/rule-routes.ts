@@ -82,7 +82,7 @@ function whileEnabled<T>(pd: EmbeddedPlacementDriver, handle: () => T | Promise<
   return withRuleStatus(handle)
 }
 
-/** Go writes an empty list as `null` here. */
+/** Returns `null` for an empty list, because PD serializes a nil slice here. */
 function orNull<T>(list: readonly T[]): readonly T[] | null {
   return list.length === 0 ? null : list
 }

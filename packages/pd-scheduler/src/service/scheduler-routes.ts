@@ -95,7 +95,10 @@ export function schedulerRoutes({ coordinator }: EmbeddedPlacementDriver): Route
   ]
 }
 
-/** Go writes an empty list as `null` here. */
+/**
+ * Lists scheduler names, optionally filtered by status. An empty filtered list is `null`, because PD serializes a nil
+ * slice there.
+ */
 function names(schedulers: SchedulerSet, status: string | null): Json {
   if (status === 'disabled') return orNull(schedulers.removedDefaults())
   const all = schedulers.list()
@@ -126,7 +129,7 @@ function diagnosis(schedulers: SchedulerSet, name: string): Json {
   return { name, status: activity, summary, timestamp: Math.floor(updatedAtMs / 1000), waiting_moves: pendingMoves }
 }
 
-/** PD's error codes, which start its messages. Tools match on them. */
+/** PD's error codes, which prefix its error messages. Tools match on them. */
 const errorNames: ReadonlyMap<unknown, string> = new Map<unknown, string>([
   [SchedulerNotFoundError, 'ErrSchedulerNotFound'],
   [SchedulerExistsError, 'ErrSchedulerExisted'],

@@ -158,7 +158,7 @@ function weightIn(body: JsonObject, name: string): number {
   throw new HttpError(400, `${name} must be a non-negative number, got ${JSON.stringify(value)}`)
 }
 
-/** `type` names one of the two limits. Without it, both are set. */
+/** Sets store limits from a request. Its `type` field selects `add-peer` or `remove-peer`; if omitted, both are set. */
 async function setLimits(
   pd: EmbeddedPlacementDriver,
   stores: readonly StoreId[] | 'all',

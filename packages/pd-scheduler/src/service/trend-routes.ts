@@ -50,7 +50,10 @@ function trendOf(pd: EmbeddedPlacementDriver, record: StoreRecord): Json {
   }
 }
 
-/** Counts the moves of operators that succeeded since `fromSeconds`, by kind, source store and target store. */
+/**
+ * Counts the leader and replica moves of operators that succeeded since `fromSeconds`, by kind, source store and target
+ * store.
+ */
 function movesSince(pd: EmbeddedPlacementDriver, fromSeconds: number): Json {
   const counts = new Map<string, OperatorMove & { count: number }>()
   for (const record of pd.coordinator.records()) {

@@ -40,7 +40,7 @@ export function tsoBinding(pd: EmbeddedPlacementDriver, clock: Clock, telemetry:
 interface WaitingRequest {
   readonly request: TsoRequest
   readonly since: Instant
-  /** Releases the request's share of the server's memory. */
+  /** Returns the request's bytes to the server's memory quota. */
   readonly release: (() => void) | undefined
 }
 

@@ -21,10 +21,11 @@ export const cpuSampleTypes: readonly SampleType[] = [
 const nsInUs = 1000
 
 /**
- * Adds a V8 profile to a builder with {@link cpuSampleTypes}. Each sample accounts for the time until the next one.
+ * Adds a V8 profile to a builder with {@link cpuSampleTypes}. Each sample accounts for the time until the next sample.
  *
- * Samples of {@link beginRecording} are dropped, because V8 injects one whenever any recording starts, regardless of
- * what the thread is doing. Their time goes to the previous sample, or to the next one at the start.
+ * Samples of {@link beginRecording} are dropped, because V8 injects such a sample whenever any recording starts,
+ * regardless of what the thread is doing. Their time is attributed to the previous sample, or to the next sample if
+ * there is no previous one.
  */
 export function addCpuProfile(builder: ProfileBuilder, profile: Profiler.Profile): void {
   const { nodes, samples = [], timeDeltas = [], startTime, endTime } = profile

@@ -26,8 +26,8 @@ export class WindowRecorder {
   }
 
   /**
-   * Stops the current window and starts the next. Call it every few seconds, and `add` somewhat later: both block the
-   * thread, and other work can run in between.
+   * Stops the current window and starts the next. Call this every few seconds, and `mergeFinishedWindows` a little
+   * later: both block the thread, and other work can run in between.
    */
   rotate(): void {
     const window = this.#window

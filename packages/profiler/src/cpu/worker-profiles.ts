@@ -14,7 +14,7 @@ export class WorkerProfiles {
   readonly #locate: LocateFrame
   readonly #ports = new Set<MessagePort>()
   #isRecording = false
-  /** Not decoded yet. Each worker adds one for each `take`. */
+  /** Encoded profiles received from the workers and not yet collected. Each worker sends one per `take` command. */
   #arrived: { readonly role: string; readonly profile: Uint8Array }[] = []
 
   constructor(frequencyHz: number, locate: LocateFrame) {
@@ -34,7 +34,7 @@ export class WorkerProfiles {
     return workers
   }
 
-  /** Does nothing if the workers are already being recorded. */
+  /** Starts recording in all workers. Does nothing if recording has already started. */
   begin(): void {
     if (this.#isRecording) return
     this.#isRecording = true

@@ -7,8 +7,8 @@ import { type LocateFrame, ProfileBuilder, type SampleType, type StackId } from 
 /** Samples live heap objects and records the stack that allocated each. */
 export interface HeapSampler {
   /**
-   * True if a capture pauses the thread for only about 3 ms. Otherwise it first forces a full GC, which can take much
-   * longer.
+   * True if a capture pauses the thread for only about 3 ms. If false, a capture first forces a full GC, which can take
+   * much longer.
    */
   readonly isLowOverhead: boolean
   /**
@@ -19,7 +19,7 @@ export interface HeapSampler {
   close(): void
 }
 
-/** One allocation is sampled per this many allocated bytes, as in V8 and Go. */
+/** Heap sampling interval: one allocation is sampled per this many allocated bytes, as in V8 and Go. */
 const sampleBytes = 512 * 1024
 const maxStackDepth = 64
 
@@ -72,7 +72,6 @@ async function openPprofSampler(locate: LocateFrame): Promise<HeapSampler | unde
   }
 }
 
-/** @internal Exported for its test. */
 async function openInspectorSampler(locate: LocateFrame): Promise<HeapSampler> {
   const { Session } = await import('node:inspector')
   const session = new Session()
@@ -96,7 +95,7 @@ async function openInspectorSampler(locate: LocateFrame): Promise<HeapSampler> {
   }
 }
 
-/** Relies on the same-thread inspector responding synchronously. */
+/** Reads the heap sampling profile. Relies on the same-thread inspector responding synchronously. */
 function samplingProfile(session: Session): HeapProfiler.SamplingHeapProfile {
   let profile: HeapProfiler.SamplingHeapProfile | undefined
   let failure: Error | null = null

@@ -7,7 +7,7 @@ const width = 1200
 const rowHeight = 18
 const titleHeight = 36
 const characterWidth = 7
-/** Narrower boxes would be invisible. */
+/** Minimum box width. Narrower boxes are omitted. */
 const minWidth = 0.5
 
 const colors: Readonly<Record<FrameKind, string>> = {
@@ -71,7 +71,7 @@ function callBox({ name, file, kind }: StackNode, percent: string, { left, top, 
   return `<g><title>${escaped(about)}</title><rect ${position} fill="${colors[kind]}" rx="1"/>${text}</g>\n`
 }
 
-/** Functions can have any name. Characters that XML does not allow are replaced. */
+/** Escapes text for XML. A function name can contain any character, so characters that XML forbids are replaced. */
 function escaped(text: string): string {
   return text
     .replaceAll(/[^\t\n\r\u{20}-\u{d7ff}\u{e000}-\u{fffd}\u{10000}-\u{10ffff}]/gu, '\u{fffd}')

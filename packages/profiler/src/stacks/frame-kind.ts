@@ -33,13 +33,14 @@ const packagesDirectory = 'node_modules/'
 
 /**
  * Returns the function of a frame. V8 names each JavaScript/WebAssembly wrapper separately, such as `js-to-wasm:i:i`;
- * they are merged under one name here. They often include small WebAssembly functions that V8 has inlined.
+ * all wrappers are merged under one name here. Their samples often include small WebAssembly functions that V8 has
+ * inlined.
  */
 export function functionOf(frame: Pick<Frame, 'name' | 'file'>): CodeFunction {
   checkArgument('frame', frame, is.anyObject)
   const { name: given, file } = frame
-  // `@datadog/pprof` heap profiles put the line number in these names, which would differ between application
-  // versions.
+  // `@datadog/pprof` heap profiles put the line number in the names of anonymous functions. Strip it, because it
+  // differs between application versions.
   const name = given.replace(/^\(anonymous:.*\)$/, '(anonymous)')
   if (/^(js-to-wasm|wasm-to-js)\b/.test(name))
     return { name: 'call between JavaScript and WebAssembly', file: wasmFile, kind: 'wasm' }

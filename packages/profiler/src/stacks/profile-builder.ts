@@ -25,7 +25,10 @@ export type Labels = Readonly<Record<string, string>>
 /** The ID of a stack in a {@link ProfileBuilder}. 0 is the empty stack. */
 export type StackId = number
 
-/** Far above the frame or stack count of any profile, yet small enough to pack two IDs into one number. */
+/**
+ * Upper bound of frame and stack IDs. It is far above the count in any profile, yet small enough to pack two IDs into
+ * one number.
+ */
 const idLimit = 2 ** 26
 
 interface Sample {
@@ -98,7 +101,7 @@ export class ProfileBuilder {
     return id
   }
 
-  /** @param values in the order of the sample types; missing values are 0 */
+  /** Adds a sample. @param values in the order of the sample types; missing values are 0 */
   add(stack: StackId, values: readonly number[], labels: Labels = {}): void {
     const names = Object.keys(labels).sort()
     const key =
@@ -108,7 +111,7 @@ export class ProfileBuilder {
     else for (const [index, value] of values.entries()) sample.values[index] = (sample.values[index] ?? 0) + value
   }
 
-  /** @param period the amount of sample type `of` that one sample represents */
+  /** Builds the whole profile at once. @param period the amount that one sample represents */
   build(times: ProfileTimes, period: ProfilePeriod): Profile {
     const parts = [...this.parts(times, period)]
     const { timeNanos, durationNanos, periodType, stringTable, sampleType } = parts.at(-1)!
@@ -153,7 +156,7 @@ export class ProfileBuilder {
       yield partOf({ function: numbered })
     }
     const typeOf = ({ type, unit }: SampleType) => ({ type: strings.dedup(type), unit: strings.dedup(unit) })
-    // Comes last, because the other parts add strings.
+    // The part with the string table comes last, because the other parts add strings to it.
     yield new Profile({
       sampleType: this.#sampleTypes.map(typeOf),
       timeNanos: BigInt(Math.round(unixMs)) * nanosInMs,
@@ -164,7 +167,7 @@ export class ProfileBuilder {
     })
   }
 
-  /** Innermost first, as pprof expects. */
+  /** Returns the frame IDs of a stack, innermost first, as pprof expects. */
   #framesOf(stack: StackId): number[] {
     const frames: number[] = []
     for (let at = stack; at !== 0; at = this.#stacks[at]!.caller) frames.push(this.#stacks[at]!.frame)
@@ -174,12 +177,12 @@ export class ProfileBuilder {
 
 export const nanosInMs = 1_000_000n
 
-/** A part of a profile whose strings are in another part. */
+/** Creates a profile part without a string table. The table is in the final part. */
 export function partOf(part: ConstructorParameters<typeof Profile>[0]): Profile {
   return new Profile({ ...part, stringTable: new StringTable(emptyTableToken) })
 }
 
-/** Building and encoding this many samples or functions takes about a millisecond. */
+/** Number of samples or functions per part. Building and encoding one part takes about a millisecond. */
 const partLength = 200
 
 export function* slices<T>(values: Iterable<T>): Generator<T[]> {

@@ -24,7 +24,7 @@ export async function encodeParts(parts: Iterable<Profile>): Promise<Uint8Array>
   return pipeThrough(new CompressionStream('gzip'), encoded(parts))
 }
 
-/** Protobuf messages can be concatenated: the decoder appends their repeated fields. */
+/** Encodes each part separately. Protobuf messages can be concatenated: the decoder appends their repeated fields. */
 function* encoded(parts: Iterable<Profile>): Generator<Uint8Array> {
   for (const part of parts) yield part.encode()
 }
@@ -58,7 +58,8 @@ async function pipeThrough(
       chunks.push(value)
     }
   }
-  // Both fail on corrupted data. Awaiting them in sequence would leave an unhandled rejection.
+  // Both the read and the write fail on corrupted data, so awaiting them in sequence would leave an unhandled
+  // rejection.
   const [bytes] = await Promise.all([read(), write()])
   return bytes
 }

@@ -2,20 +2,20 @@ import { checkArgument, is } from '@stratakv/core'
 import { type FunctionTotal, functionTotals } from './function-totals.ts'
 import { functionKey, type StackNode, type StackTree, stackTreeCheck } from './stack-tree.ts'
 
-/** How much something changed between two profiles. */
+/** The difference of a value between a baseline profile and the current profile. */
 export interface Change {
-  /** The total in the earlier profile, or 0 if it was absent. */
+  /** The total in the baseline profile, or 0 if it was absent there. */
   readonly totalBefore: number
   /** Whether the difference is within sampling noise. */
   readonly isNoise: boolean
 }
 
-/** A node of the later profile, or of both. */
+/** A node of the current profile, annotated with its baseline total. */
 export interface ChangedNode extends StackNode, Change {
   readonly callees: ReadonlyMap<string, ChangedNode>
 }
 
-/** A function of either profile. */
+/** A function that occurs in either profile, annotated with its baseline values. */
 export interface ChangedFunction extends FunctionTotal, Change {
   readonly selfBefore: number
   /** The same as `isNoise`, for `self`. */
@@ -29,7 +29,10 @@ const deviations = 3
  * Whether the difference between two values is within sampling noise. A sample count's standard deviation is its square
  * root, so with n and m samples over equal durations, differences below `3 * sqrt(n + m)` are noise.
  *
- * @param now the value in a profile in which each sample adds `sampleNow`
+ * @param now the value in the current profile
+ * @param sampleNow the value of one sample in the current profile
+ * @param before the value in the baseline profile
+ * @param sampleBefore the value of one sample in the baseline profile
  */
 export function isNoise(now: number, sampleNow: number, before: number, sampleBefore: number): boolean {
   checkArgument('now', now, is.anyNumber)

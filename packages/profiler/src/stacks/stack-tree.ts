@@ -17,7 +17,7 @@ export interface StackNode extends CodeFunction {
 export interface StackTree {
   /** Represents the whole profile and has no name. */
   readonly root: StackNode
-  /** The approximate value of one sample. Values with fewer samples are noisier. */
+  /** Approximate value of one sample, used to estimate sampling noise. */
   readonly sampleValue: number
 }
 

@@ -5,7 +5,7 @@ import { mergeStored } from './stored-merge.ts'
 
 export const hourMs = 3_600_000
 
-/** Workers deliver their profiles shortly after the hour ends. */
+/** Grace period after the end of an hour, during which workers may still deliver profiles for it. */
 const maxLateMs = 5 * 60_000
 
 /** A thread and an hour whose profiles can be merged. */
@@ -19,7 +19,8 @@ export interface MergeableHour {
  * Returns the oldest finished hour that has `cpu` profiles and is not merged yet.
  *
  * @param now Unix milliseconds
- * @param last the hour merged last; earlier ones are ignored, because a missing aggregate was deleted to save space
+ * @param last the most recently merged hour. Earlier hours are ignored: if their aggregate is missing, it was deleted
+ * to save space.
  */
 export function oldestMergeableHour(
   entries: readonly ProfileEntry[],
@@ -47,7 +48,7 @@ export function oldestMergeableHour(
 
 /**
  * Merges the `cpu` profiles of one thread and hour into an aggregate with a longer retention. Handles one hour per
- * call, because many can be pending after a long pause.
+ * call, because many can be pending after a long downtime.
  *
  * @param now Unix milliseconds
  * @param last the previous result of this function

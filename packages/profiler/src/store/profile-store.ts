@@ -20,8 +20,8 @@ export interface ProfileStoreOptions extends RetentionLimits {
 const backOffMs = 5 * 60_000
 
 /**
- * On-disk profile storage with age and size limits. A full or failing disk only loses profiles: no method except `open`
- * and `read` rejects.
+ * On-disk profile storage with age and size limits. If the disk is full or failing, profiles are dropped; only `open`
+ * and `read` can reject.
  */
 export class ProfileStore implements Profiles {
   readonly #deps: ProfileStoreDeps
@@ -112,7 +112,7 @@ export class ProfileStore implements Profiles {
     return written
   }
 
-  /** Waits for running writes. */
+  /** Waits for pending writes. */
   async close(): Promise<void> {
     await this.#writing
   }

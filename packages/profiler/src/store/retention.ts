@@ -1,6 +1,6 @@
 /** A segment: a directory with the profiles of one period. Segments are deleted as a whole. */
 export interface SegmentInfo {
-  /** `recent`: all profiles of an hour. `merged`: one profile for each hour of a day. */
+  /** `recent`: the per-interval profiles of one hour. `merged`: the hourly aggregates of one day. */
   readonly tier: 'recent' | 'merged'
   /** End of its period in Unix milliseconds. */
   readonly endMs: number
@@ -22,8 +22,8 @@ export interface RetentionLimits {
 const mergedShare = 1 / 3
 
 /**
- * Returns the segments to delete to stay within the limits. The oldest go first, and recent segments go before merged
- * ones, which hold more information per byte.
+ * Returns the segments to delete to stay within the limits. The oldest are deleted first, and recent segments are
+ * deleted before merged ones, which cover more time per byte.
  *
  * @param now Unix milliseconds
  * @param availableBytes free disk space

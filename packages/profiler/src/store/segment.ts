@@ -148,7 +148,10 @@ function withData(entries: readonly IndexedEntry[], dataBytes: number): IndexedE
     .reverse()
 }
 
-/** Each line starts with its line break, so that a torn write cannot corrupt the next line. */
+/**
+ * Parses an index line. Returns `undefined` for an empty or torn line. Lines are written with a leading line break, so
+ * that a torn write cannot corrupt the next line.
+ */
 function parseLine(line: string): IndexedEntry | undefined {
   if (line === '') return undefined
   try {

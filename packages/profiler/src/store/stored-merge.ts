@@ -23,10 +23,10 @@ export async function mergeStored(
   return { merge, count }
 }
 
-/** An hourly aggregate can start this long before the requested time. */
+/** Duration of an hourly aggregate, which can start up to this long before the requested range. */
 const hourMs = 3_600_000
 
-/** {@link Profiles.covering} for a store that can list profiles. */
+/** Implements {@link Profiles.covering}. */
 export function coveringEntries(
   profiles: Pick<Profiles, 'list'>,
   { from, to, kind, thread }: MergedQuery,
@@ -36,7 +36,7 @@ export function coveringEntries(
   return kind === 'cpu' ? coveringProfiles(entries, range) : snapshotProfiles(entries, range)
 }
 
-/** {@link Profiles.merged} for a store that can list and read profiles. */
+/** Implements {@link Profiles.merged}. */
 export async function mergeTimeRange(
   profiles: Pick<Profiles, 'list' | 'read'>,
   query: MergedQuery,

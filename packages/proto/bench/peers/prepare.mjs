@@ -1,6 +1,7 @@
-// Installs the peers and generates their code from ../../proto into dist/ beside this file. Nothing of it is committed.
-// ts-proto runs without useJsTypeOverride, all 64-bit fields bigint: in 2.18 its encoder throws on a repeated JS_NUMBER field.
-// protoc-gen-es stays at 2.13: later ones need Node 22.
+// Installs the third-party protobuf codecs and generates their code from ../../proto into ./dist, which is not
+// committed.
+// ts-proto runs without useJsTypeOverride (all 64-bit fields are bigint), because its 2.18 encoder throws on a
+// repeated JS_NUMBER field. protoc-gen-es is pinned to 2.13, because later versions need Node 22.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -35,7 +36,7 @@ const template = {
 mkdirSync(join(here, 'dist/protobufjs'), { recursive: true })
 writeFileSync(join(here, 'dist/buf.gen.json'), JSON.stringify(template))
 run('node', ['../../../../tools/run.mjs', 'buf', 'generate', protoDirectory, '--template', 'dist/buf.gen.json'])
-// Only stripped of types, not checked: it is theirs.
+// Strip the types from ts-proto's output without type-checking it, since it is third-party code.
 const tsProto = join(here, 'dist/ts-proto')
 for (const name of readdirSync(tsProto).filter((each) => each.endsWith('.ts'))) {
   const { code } = transformSync(readFileSync(join(tsProto, name), 'utf8'), { loader: 'ts' })

@@ -7,7 +7,7 @@
  * - `footer-offset`: the footer offset is outside the batch.
  * - `checksum`: checksum mismatch in the items or the entries. Stale batches in a recycled file fail this way.
  *
- * For the other faults the checksum matches, but the contents are malformed:
+ * For the remaining kinds the checksum matches, but the contents are malformed:
  *
  * - `varint`: a number has more than 64 bits.
  * - `region`, `index`: a region id or an entry index exceeds 2^53 - 1.
@@ -34,7 +34,7 @@ export type BatchFaultKind =
 
 export interface BatchFault {
   readonly fault: BatchFaultKind
-  /** Byte offset of the fault within the decoded input: the batch, its footer, or its entries. */
+  /** Byte offset of the error within the decoded input: the batch, its footer, or its entries. */
   readonly offset: number
   /** Human-readable description. */
   readonly detail: string

@@ -1,7 +1,7 @@
 import type { BatchFault } from './batch-fault.ts'
 
 export const batchHeaderBytes = 16
-/** A checksum follows the entries, if there are any, and ends every batch. */
+/** Size of a CRC32. One follows the entries, if there are any, and one ends every batch. */
 export const batchChecksumBytes = 4
 /**
  * Maximum size of the uncompressed entries of one batch. Their offsets are 32-bit, and the Rust engine allows 2 GiB -

@@ -14,7 +14,7 @@ import { commandTypes, itemTypes, keyOperations, type LogItemVisitor } from './l
 /** Size of the uncompressed-length prefix of an LZ4 block. */
 const rawLengthBytes = 4
 const minEndsCount = 64
-/** The array of entry end offsets is reused for the next batch only up to this length. */
+/** Maximum length of the end-offset array that is kept for reuse by the next batch. */
 const maxRetainedEnds = 1 << 16
 
 /** Reads the items of one batch at a time. */
@@ -171,7 +171,7 @@ export class BatchReader {
     return undefined
   }
 
-  /** Skips a length-prefixed byte string. Afterwards it spans from `#spanBegin` to the cursor. */
+  /** Skips a length-prefixed byte string. On success, the string occupies `[#spanBegin, cursor.at)`. */
   #skipBytes(what: string): BatchFault | undefined {
     const cursor = this.#cursor
     const length = cursor.next()

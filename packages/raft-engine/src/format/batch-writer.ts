@@ -19,13 +19,13 @@ import {
 import { BatchItems } from './batch-items.ts'
 import type { FormatVersion } from './file-header.ts'
 
-/** Memory grows in steps of this size, because each step detaches all views of it. */
+/** WASM memory grows in steps of this size. The steps are large because each one detaches all views of the memory. */
 const growthBytes = 1024 * 1024
 /** `reset` releases the memory if it has grown beyond this size. */
 const maxRetainedMemoryBytes = 8 * 1024 * 1024
 /**
- * At or above this size a native checksum may be faster. Below it the WASM kernel wins, because the bytes are already
- * in WASM memory.
+ * Minimum input size for the native checksum. For smaller inputs the WASM kernel is faster, because the bytes are
+ * already in WASM memory.
  */
 const minNativeChecksumBytes = 512
 /** Size of the uncompressed-length prefix of an LZ4 block. */
@@ -38,7 +38,10 @@ export interface LogBatchWriterDeps {
 }
 
 export interface LogBatchWriterOptions {
-  /** Batches with this many bytes of entries or more are compressed, if that makes them shorter. 0 turns compression off. */
+  /**
+   * Minimum size of a batch's entries for compression to be attempted. The compressed form is used only if it is
+   * smaller. 0 disables compression.
+   */
   readonly compressionThresholdBytes: number
   /** LZ4 acceleration, 1 to 65537. Higher values are faster and compress less. */
   readonly compressionAcceleration: number
@@ -206,7 +209,10 @@ export class LogBatchWriter {
     }
   }
 
-  /** Signs a sealed batch for a file. The batch may have been signed for another file before. */
+  /**
+   * XORs the target file's signature into the footer checksum of a sealed batch. A batch can be signed again for a
+   * different file.
+   */
   sign(batch: SealedBatch, version: FormatVersion, seq: number): void {
     assert(Number.isSafeInteger(seq) && seq > 0, 'file sequence must be a positive safe integer')
     putU32(

@@ -1,10 +1,11 @@
 /**
- * If a file header specifies an alignment, a batch may be preceded by zero padding so that it starts at a multiple of
- * it. We never write padding. The reader checks for it only where it fails to decode a batch.
+ * If a file header specifies an alignment, a batch may be preceded by zero padding up to the next multiple of that
+ * alignment. This engine never writes padding. The reader checks for padding only where it fails to decode a batch.
  */
 
 /**
- * End of the padding that begins at `offset`. Undefined if there can be none: the file has no alignment, or `offset` is a multiple of it.
+ * Returns the end offset of the padding that begins at `offset`. Returns undefined if padding is impossible there,
+ * because the file has no alignment or `offset` is already aligned.
  */
 export function paddingEnd(offset: number, alignmentBytes: number): number | undefined {
   if (alignmentBytes === 0) return undefined

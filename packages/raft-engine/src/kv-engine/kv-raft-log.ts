@@ -35,7 +35,7 @@ import { finishDrop, recoverRegions } from './recovery.ts'
 import { countEntries, type RegionLog } from './region-log.ts'
 import { WritePlan } from './write-plan.ts'
 
-/** A write group accepts no more writes once it reaches this size. */
+/** Maximum size of a write group (group commit). The last write added may exceed it. */
 const maxGroupBytes = MiB(4)
 
 /** Limits on the number of entries per engine read. If the caller sets a byte limit, reads start small and grow. */
@@ -54,11 +54,12 @@ export interface KvRaftLogOptions {
   /** Name used in error messages, such as the directory. Default: `Raft log`. */
   readonly name?: string
   /**
-   * A compaction of up to this many entries deletes them individually in the same write, as TiKV did. A larger one
-   * records only the new first index, and a later `deleteRange` removes the entries. Default: 4096.
+   * Maximum number of entries that a log compaction removes with point deletes in the same write, as TiKV did. A
+   * compaction of more entries records only the new first index, and a later `deleteRange` removes them. Default: 4096.
    *
-   * A delete costs about 2 us on the event loop. For 1,000 entries, point deletes take half the time of a range delete
-   * on LevelDB. On RocksDB the range delete needs two thirds of the time and one third of the CPU, so use 100 there.
+   * A point delete costs about 2 us on the event loop. For 1,000 entries, point deletes take half the time of a range
+   * delete on LevelDB. On RocksDB the range delete needs two thirds of the time and one third of the CPU, so set this
+   * to 100 for RocksDB.
    */
   readonly maxInlineDropCount?: number
 }
@@ -298,7 +299,8 @@ class KvRaftLog implements RaftLogEngine {
     try {
       for (const [regionId, { from, to }] of plan.drops()) await finishDrop(this.#engine, regionId, from, to)
     } catch (error) {
-      // The floor record remains, so the log is correct and only uses more space. But the engine now rejects writes.
+      // The floor record still hides the undeleted entries, so the log stays correct and only wastes space. Later
+      // writes fail, because the engine rejects them.
       this.#poison = error
     }
   }

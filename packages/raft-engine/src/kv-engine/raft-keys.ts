@@ -1,7 +1,7 @@
 import { assert, equalBytes, type LogIndex, type RegionId } from '@stratakv/core'
 
-// The entry and state keys match TiKV's RaftDB (components/keys/src/lib.rs). The other two are our own. **Do not
-// renumber**: see FORMAT.md.
+// The entry and Raft state keys match TiKV's RaftDB (components/keys/src/lib.rs). The value and floor keys are
+// specific to StrataKV. **Do not renumber**: see FORMAT.md.
 const prefix = [0x01, 0x02] as const
 const entrySuffix = 0x01
 const stateSuffix = 0x02
@@ -19,7 +19,9 @@ export const entryKeyBytes = 19
 export const raftKeysStart: Uint8Array = Uint8Array.of(...prefix)
 export const raftKeysEnd: Uint8Array = Uint8Array.of(prefix[0], prefix[1] + 1)
 
-/** A decoded engine key. `foreign` keys do not belong to this log. */
+/**
+ * A decoded engine key. A `floor` key stores the region's first valid index. `foreign` keys do not belong to this log.
+ */
 export type RaftKey =
   | { readonly kind: 'entry'; readonly regionId: RegionId; readonly index: LogIndex }
   | { readonly kind: 'value'; readonly regionId: RegionId; readonly key: Uint8Array }
@@ -75,7 +77,7 @@ export function decodeKey(encoded: Uint8Array): RaftKey {
       return encoded.length === regionKeyBytes ? { kind: 'value', regionId, key: stateKey } : { kind: 'foreign' }
     case valueSuffix: {
       const key = encoded.slice(regionKeyBytes)
-      // The value of "R" has a key of its own, so it is never stored here.
+      // "R" is always stored under the Raft state key, never under a value key.
       const isOurs = key.length > 0 && !equalBytes(key, stateKey)
       return isOurs ? { kind: 'value', regionId, key } : { kind: 'foreign' }
     }

@@ -19,7 +19,7 @@ import {
 } from './raft-keys.ts'
 import type { RegionLog } from './region-log.ts'
 
-/** How many keys the iterator should read ahead. A region with no more values than this needs three seeks. */
+/** Read-ahead hint for the iterator, in keys. A region with at most this many values is recovered in three seeks. */
 const expectedValueCount = 4
 
 /** The stored state of a region. */
@@ -65,7 +65,7 @@ export async function recoverRegions(engine: KvEngine, name: string): Promise<Ma
   return logs
 }
 
-/** Deletes the entries below `floor`, and then the floor itself. */
+/** Completes a log compaction: deletes the entries below `floor` (the first valid index), and then the floor record. */
 export async function finishDrop(engine: KvEngine, regionId: RegionId, from: LogIndex, floor: LogIndex): Promise<void> {
   // The entries must be durably deleted before the floor is. Otherwise a leftover entry would become valid again.
   await engine.deleteRange('raft', entryKey(regionId, from), entryKey(regionId, floor), {

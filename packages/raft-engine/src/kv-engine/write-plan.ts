@@ -38,7 +38,10 @@ export class WritePlan {
   readonly #maxInlineDropCount: number
   readonly #planned = new Map<RegionId, PlannedRegion>()
 
-  /** A compaction of more than `maxInlineDropCount` entries deletes them after the batch, not within it. */
+  /**
+   * A log compaction of more than `maxPointDeletes` entries uses a range delete after the batch instead of point
+   * deletes in it.
+   */
   constructor(current: ReadonlyMap<RegionId, RegionLog>, maxInlineDropCount: number) {
     this.#current = current
     this.#maxInlineDropCount = maxInlineDropCount
@@ -131,8 +134,8 @@ class PlannedWrite {
     if (!isEmpty && firstIndex > log.endIndex) throw new RaftLogGapError(regionId, firstIndex, log.endIndex)
     let { drop } = region
     if (drop !== undefined && firstIndex < drop.to) {
-      // The new entries overlap compacted ones that are still in the engine. A floor cannot distinguish them, so
-      // delete the old ones now.
+      // The new entries overlap compacted ones that are still in the engine. The floor record (first valid index)
+      // cannot distinguish them, so delete the compacted entries now.
       for (let index = drop.from; index < drop.to; index++) this.#delete(entryKey(regionId, index))
       this.#delete(floorKey(regionId))
       drop = undefined

@@ -18,8 +18,8 @@ export function findGroupMarker(items: readonly LogItem[]) {
 }
 
 /**
- * Returns the ids of batches in incomplete atomic groups, which recovery ignores. A new first batch supersedes earlier
- * batches of the same group, and a later batch without a first one is an orphan.
+ * Returns the ids of batches in incomplete atomic groups, which recovery ignores. A `begin` batch supersedes earlier
+ * batches with the same group id, and a `middle` or `end` batch without a preceding `begin` is an orphan.
  */
 export async function incompleteGroupBatches(
   deps: LogToolContext,

@@ -17,7 +17,9 @@ export class BatchRewriter {
     this.#compressed = writer(1)
   }
 
-  /** The same batch, signed for another file. `from` and `to` are the signatures of the two files. */
+  /**
+   * Returns the batch re-signed for another file. `from` and `to` are the signatures of the source and target files.
+   */
   withSignature({ bytes }: ScannedBatch, from: number, to: number): Uint8Array {
     if (from === to) return bytes
     const copy = new Uint8Array(bytes)
@@ -27,8 +29,8 @@ export class BatchRewriter {
   }
 
   /**
-   * Builds a batch from `items`, or returns undefined if there are none. `raw` holds the uncompressed entries that they
-   * refer to.
+   * Builds a batch from `items`, or returns undefined if there are none. `raw` holds the uncompressed entry payloads
+   * that the items refer to.
    */
   assemble(
     items: readonly LogItem[],

@@ -58,7 +58,7 @@ export interface LogCheckReport {
   readonly totalBytes: number
   readonly batchCount: number
   readonly entryCount: number
-  /** Number of regions at the end of the append queue. */
+  /** Number of regions that exist after the whole append queue has been read. */
   readonly regionCount: number
   /** In file order. */
   readonly findings: readonly LogFinding[]
@@ -195,7 +195,10 @@ class LogCheck {
     if (!this.#holes.has(regionId)) this.#holes.set(regionId, { regionId, lastGoodIndex, nextIndex, path, offset })
   }
 
-  /** Reports why the scan has stopped. Returns where to continue, if more batches follow. */
+  /**
+   * Records a finding for the reason that the scan stopped. Returns the offset at which to resume if valid batches
+   * follow.
+   */
   async #stopped(scan: LogFileScan, isLast: boolean): Promise<number | undefined> {
     const stop: ScanStop = scan.stop!
     const { path } = scan.file

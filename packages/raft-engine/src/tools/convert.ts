@@ -178,7 +178,8 @@ class Conversion {
   }
 
   /**
-   * Throws if the source is corrupt. Leftovers of crashes and recycling are allowed after the last batch of a queue.
+   * Throws if the source is corrupt. A torn write, or stale data in a recycled file, is allowed after the last batch of
+   * a queue.
    */
   async #assertIntact(scan: LogFileScan, isLast: boolean): Promise<void> {
     const stop = scan.stop!

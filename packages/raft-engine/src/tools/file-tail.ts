@@ -4,13 +4,14 @@ import { noopVisitor } from './item-list.ts'
 import type { LogFileScan } from './log-file-scan.ts'
 import type { LogToolContext } from './tool-deps.ts'
 
-/** The tail is searched in steps of this size. */
+/** Size of one read while the tail is searched. */
 const windowBytes = 1024 * 1024
 /**
- * The search reads at most this many times the size of the tail. Random bytes can look like headers of long batches, so it needs a limit.
+ * Read budget of the search, as a multiple of the tail size. A limit is needed because random bytes can look like the
+ * headers of long batches.
  */
 const searchFactor = 4
-/** An extra read counts as this many bytes. */
+/** Fixed cost that each unbuffered read charges to the search budget. */
 const readCostBytes = 4096
 
 /**
@@ -30,7 +31,7 @@ export async function examineTail(deps: LogToolContext, scan: LogFileScan, offse
   const search = new BatchSearch(deps, scan, offset)
   let isZero = true
   for (let at = offset; at < scan.sizeBytes; at += windowBytes) {
-    // Read a little more, because a header may reach beyond the window.
+    // Read one extra header length, because a header may straddle the end of the window.
     const window = await scan.read(at, windowBytes + batchHeaderBytes)
     const windowLength = Math.min(windowBytes, window.length)
     for (let position = 0; position < windowLength; position++) {

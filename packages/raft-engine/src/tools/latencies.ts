@@ -1,12 +1,14 @@
 import { assert } from '@stratakv/core'
 
-/** Number of buckets for each doubling of the duration. */
+/** Number of linear sub-buckets per power of two. */
 const stepsPerDoubling = 64
-/** The buckets range from 2^-4 to 2^36 microseconds (about 19 hours). */
+/** Exponent of the first bucket. The buckets range from 2^-4 to 2^36 microseconds (about 19 hours). */
 const minDoubling = -4
 const doublingCount = 40
 
-/** Statistics of many durations, in microseconds. Minimum, maximum and average are exact; percentiles are at most 1.6% too high. */
+/**
+ * Latency statistics in microseconds. Minimum, maximum and average are exact; percentiles are at most 1.6% too high.
+ */
 export interface LatencySummary {
   readonly count: number
   readonly minUs: number

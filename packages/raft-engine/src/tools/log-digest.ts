@@ -56,7 +56,7 @@ export class LogDigest {
   }
 }
 
-/** Returns the uncompressed entries of a batch, or throws an error that describes their fault. */
+/** Returns `raw` if the entries of a batch were decoded successfully. Otherwise throws RaftLogCorruptionError. */
 export function rawOrThrow(raw: Uint8Array | { readonly detail: string }, path: string, offset: number): Uint8Array {
   if (raw instanceof Uint8Array) return raw
   throw new RaftLogCorruptionError(path, offset, raw.detail)

@@ -9,7 +9,7 @@ import { isPadding, paddingEnd } from '../format/padding.ts'
 import type { LogFile } from './log-listing.ts'
 import type { LogToolContext } from './tool-deps.ts'
 
-/** Size of one read. A larger batch is read on its own. */
+/** Size of one buffered read. A batch that is larger gets a read of its own. */
 const windowBytes = 1024 * 1024
 
 /** A batch of a file. `bytes` is immutable, but retains the whole read buffer that it came from. */
@@ -38,7 +38,7 @@ export class LogFileScan {
   readonly file: LogFile
   /** Size of the file when it was opened. */
   readonly sizeBytes: number
-  /** Reports version 1 if the header is corrupt. */
+  /** The file header, or a version 1 placeholder if the header is corrupt. */
   readonly header: FileHeader
 
   private constructor(deps: LogToolContext, file: LogFile, handle: File, sizeBytes: number, start: Uint8Array) {
@@ -114,7 +114,7 @@ export class LogFileScan {
     this.#stop = undefined
   }
 
-  /** The uncompressed entries of a batch that was just read. */
+  /** Verifies and decompresses the entries of a batch. */
   entriesOf({ bytes, header }: ScannedBatch): Uint8Array | BatchFault {
     if (header.footerOffset === batchHeaderBytes) return emptyBytes
     return readEntriesBlock(
@@ -125,7 +125,9 @@ export class LogFileScan {
     )
   }
 
-  /** Reads `length` bytes at `offset`, or fewer at the end of the file. The bytes never change. */
+  /**
+   * Reads `length` bytes at `offset`, or fewer at the end of the file. Later reads do not overwrite the returned bytes.
+   */
   async read(offset: number, length: number): Promise<Uint8Array> {
     const wanted = Math.min(length, Math.max(this.sizeBytes - offset, 0))
     if (!this.isInWindow(offset, wanted)) {
@@ -136,7 +138,7 @@ export class LogFileScan {
     return this.#window.subarray(offset - this.#windowAt, offset - this.#windowAt + wanted)
   }
 
-  /** True when these bytes are in memory. */
+  /** Returns true if the given range is in the read buffer. */
   isInWindow(offset: number, length: number): boolean {
     return offset >= this.#windowAt && offset + length <= this.#windowAt + this.#window.length
   }

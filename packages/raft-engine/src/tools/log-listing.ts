@@ -15,7 +15,7 @@ export interface LogDirectory {
   readonly files: readonly LogFile[]
   /**
    * Files before a sequence gap or a duplicated sequence. The cause is a lost file, or a crash during recycling. The
-   * Rust engine ignores these files. Ours rejects the log, except in `tolerate-any-corruption` mode.
+   * Rust engine ignores these files. This engine refuses to open the log, except in `tolerate-any-corruption` mode.
    */
   readonly skipped: readonly LogFile[]
   /** Total size of `files`. */

@@ -8,11 +8,11 @@ export interface IndexSpan {
 }
 
 /**
- * How new entries relate to those that the region has.
- * - `next`: they follow directly.
- * - `overlap`: they replace some of them.
- * - `hole`: entries between them are missing.
- * - `below-first`: they begin before the first one.
+ * Where appended entries start, relative to the region's existing entries.
+ * - `next`: directly after the last entry.
+ * - `overlap`: within the existing entries, replacing some.
+ * - `hole`: after a gap.
+ * - `below-first`: before the first entry.
  */
 export type EntriesFit = 'next' | 'overlap' | 'hole' | 'below-first'
 
@@ -29,7 +29,7 @@ export class RegionSpans {
     return this.#spans.get(regionId)
   }
 
-  /** Call this before `apply`. Entries of a region that has none always fit. */
+  /** Call this before `apply`. Returns `next` if the region has no entries. */
   fitOf({ regionId, firstIndex }: LogItem & { readonly type: 'entries' }): EntriesFit {
     const span = this.#spans.get(regionId)
     if (span === undefined || firstIndex === span.last + 1) return 'next'
@@ -56,7 +56,7 @@ export class RegionSpans {
   #append(item: LogItem & { readonly type: 'entries' }): void {
     const { regionId, firstIndex, count } = item
     const fit = this.fitOf(item)
-    // After a hole, or when they begin before the first entry, the new entries replace all others.
+    // If the new entries follow a hole or start before the first entry, they replace all existing entries.
     const isJoined = fit === 'overlap' || (fit === 'next' && this.#spans.has(regionId))
     const first = isJoined ? this.#spans.get(regionId)!.first : firstIndex
     this.#spans.set(regionId, { first, last: firstIndex + count - 1 })

@@ -41,7 +41,10 @@ export interface FileRepair {
 export interface RepairPlan {
   /** Files to change, in recovery order. */
   readonly files: readonly FileRepair[]
-  /** Files to rename out of the log, because they precede a sequence gap or their sequence is duplicated. */
+  /**
+   * Files to move out of the log (renamed to `.bak`), because they precede a sequence gap or their sequence is
+   * duplicated.
+   */
   readonly setAside: readonly LogFile[]
   /** Holes that no rule covers. The plan can be applied only if this is empty. */
   readonly unresolved: readonly LogHole[]

@@ -86,7 +86,10 @@ export function assertRepairRule(rule: RepairRule): void {
   }
 }
 
-/** Returns the verdict of the first matching rule, or undefined if none matches. `fit` is set only for entries. */
+/**
+ * Returns the verdict of the first matching rule, or undefined if none matches. `appendPosition` is set only for
+ * entries.
+ */
 export function findVerdict(
   rules: readonly RepairRule[],
   queue: LogQueue,

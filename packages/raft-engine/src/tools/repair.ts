@@ -175,7 +175,7 @@ function repairBatch(
   return rewriter.assemble(kept, raw, batch.header.compression, scan.header.version, scan.file.seq)
 }
 
-/** Replaces the old files with the new ones, and renames the files that are set aside. Rolls back on failure. */
+/** Replaces the old files with the new ones, and renames the quarantined files. Rolls back on failure. */
 async function swapFiles(fs: FileSystem, { files, setAside }: RepairPlan): Promise<RepairReport['changed']> {
   const changed: { path: string; backup: string }[] = []
   try {

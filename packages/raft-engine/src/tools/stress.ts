@@ -15,21 +15,21 @@ import {
 import { LatencyHistogram, type LatencySummary } from './latencies.ts'
 import { type StressPayloads, stressPayloads, stressPayloadsCheck } from './stress-payloads.ts'
 
-/** Options of the stress test. The defaults are those of the Rust engine's `stress` program. */
+/** Options of the stress test. The defaults are those of the Rust engine's `stress` tool. */
 export interface StressOptions {
   /** Duration of the test. Default: 60 s. */
   readonly timeMs?: number
-  /** The test ends earlier when this many batches have been written. Default: no limit. */
+  /** Maximum number of batches to write; reaching it ends the test early. Default: no limit. */
   readonly maxBatchCount?: number
   /** Number of regions. Default: 5. */
   readonly regionCount?: number
   /** Number of writers. Each has its own regions and writes one batch at a time. Default: 1. */
   readonly writerCount?: number
-  /** Batches per second and writer. 0: no limit. Default: 0. */
+  /** Batches per second per writer, or 0 for no limit. Default: 0. */
   readonly writeRate?: number
   /** Number of readers. Each reads the newest entry of a random region in a loop. Default: 0. */
   readonly readerCount?: number
-  /** Entries per second and reader. 0: no limit. Default: 0. */
+  /** Entries per second per reader, or 0 for no limit. Default: 0. */
   readonly readRate?: number
   /** Size of an entry in bytes. Default: 1,024. */
   readonly entryBytes?: number
@@ -41,14 +41,15 @@ export interface StressOptions {
   readonly sync?: boolean
   /**
    * - `unique`: random entries that never repeat within a batch, so that they cannot be compressed.
-   * - `repeated`: the same random entries in every region and batch, as in the Rust program. LZ4 makes them about five times smaller.
+   * - `repeated`: the same random entries in every region and batch, as in the Rust tool. LZ4 makes them about five
+   *   times smaller.
    *
    * Default: `unique`.
    */
   readonly payloads?: StressPayloads
   /** Compact each region's log to this many entries with every batch. Default: only when `purge` requests it. */
   readonly compactCount?: number
-  /** Time between two purges. 0: never. Default: 10 s. */
+  /** Interval between purges, or 0 to disable purging. Default: 10 s. */
   readonly purgeIntervalMs?: number
   /** Fraction of a region's entries to drop when `purge` requests a compaction, between 0 and 1. Default: 0.5. */
   readonly compactFactor?: number
@@ -67,15 +68,15 @@ export interface StressDeps {
 export interface StressRoleStats {
   readonly latency: LatencySummary
   readonly perSecond: number
-  /** Count of the slowest writer or reader, divided by that of the fastest. 1 means that all got the same share. */
+  /** Operation count of the slowest writer or reader, divided by that of the fastest. 1 is perfectly fair. */
   readonly fairness: number
 }
 
 export interface StressReport {
   readonly elapsedMs: number
-  /** How fast batches were written. */
+  /** Throughput and latency of batch writes. */
   readonly write: StressRoleStats
-  /** How fast entries were read. */
+  /** Throughput and latency of entry reads. */
   readonly read: StressRoleStats
   /** Total size of the payloads. */
   readonly payloadBytes: number
@@ -119,7 +120,7 @@ const defaults = {
   compactFactor: 0.5,
 } as const
 
-/** An unthrottled reader whose entries are all in memory yields to the event loop after this time. */
+/** Maximum time that an unthrottled reader or writer runs without yielding to the event loop. */
 const maxBusyMs = 1
 /** Time between two progress reports. */
 const progressIntervalMs = 100
@@ -184,7 +185,7 @@ class Stress {
   readonly #writerCounts: number[]
   readonly #readerCounts: number[]
   #isStopped = false
-  /** Number of batches that were started. `#doneCount` counts those that are written. */
+  /** Number of batches started. `#doneCount` is the number completed. */
   #batchCount = 0
   #doneCount = 0
   #reportedAt = 0
@@ -298,7 +299,7 @@ class Stress {
     if (purgeIntervalMs === 0) return
     let nextMs = purgeIntervalMs
     while (!this.#hasEnded()) {
-      // Wait in short steps, so that this ends soon after the writers.
+      // Sleep in short steps, so that the purge loop exits soon after the writers finish.
       if (this.#elapsedMs() < nextMs) {
         await sleep(this.#clock, Math.min(progressIntervalMs, nextMs - this.#elapsedMs(), timeMs))
         continue

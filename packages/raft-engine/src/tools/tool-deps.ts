@@ -17,8 +17,8 @@ export interface LogToolProgress {
 /** Options common to all tools. */
 export interface LogToolOptions {
   /**
-   * The directories of one log, with its spill directory if there is one, or single files. If an engine has the log open, a tool may see
-   * a state that never existed.
+   * The directories of one log (including its spill directory, if any), or individual files. If an engine has the log
+   * open, a tool may see an inconsistent state.
    */
   readonly paths: readonly string[]
   readonly onProgress?: (progress: LogToolProgress) => void

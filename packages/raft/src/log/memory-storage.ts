@@ -66,7 +66,10 @@ export class MemoryRaftStorage implements RaftStorage {
     this.#hardState = hardState
   }
 
-  /** Replaces everything from the index of the first given entry on. Entries that were compacted already are ignored. */
+  /**
+   * Appends entries, overwriting the log from the first entry's index onward. Entries that are already compacted are
+   * ignored.
+   */
   append(entries: readonly Entry[]): void {
     checkArgument('entries', entries, entriesCheck)
     const kept = entries.filter(({ index }) => index > this.#prevIndex)
@@ -77,8 +80,8 @@ export class MemoryRaftStorage implements RaftStorage {
   }
 
   /**
-   * Replaces the whole log: it is empty and begins after the snapshot. Returns false, and does nothing, if it has this or a newer
-   * snapshot.
+   * Replaces the whole log with the snapshot. Returns false and does nothing if the current snapshot is at least as
+   * new.
    */
   applySnapshot(snapshot: Snapshot): boolean {
     checkArgument('snapshot', snapshot, snapshotCheck)
@@ -90,7 +93,7 @@ export class MemoryRaftStorage implements RaftStorage {
     return true
   }
 
-  /** Sets what `snapshot` returns from now on. `index` must be in the log. No entries are dropped. */
+  /** Creates the snapshot that `snapshot()` returns from now on. `index` must be in the log. No entries are dropped. */
   setSnapshot(index: LogIndex, confState: ConfState, data: Uint8Array): Snapshot {
     checkArgument('index', index, is.anyNumber)
     checkArgument('confState', confState, confStateCheck)

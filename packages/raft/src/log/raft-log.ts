@@ -16,13 +16,17 @@ export interface LogSlice {
 export interface RaftLogOptions {
   readonly storage: RaftStorage
   readonly logger: RaftLogger
-  /** Limit of encoded bytes that are handed out to be applied and not applied yet. A single entry may be larger. */
+  /**
+   * Maximum encoded size of the entries that have been returned to the application but not applied yet. A single entry
+   * may be larger.
+   */
   readonly maxApplyingBytes: number
 }
 
 /**
- * A node's log: entries in storage, followed by unstable ones that are not known to be durable. Always `applied <= applying <=
- * committed <= lastIndex`. Entries up to `applying` have been handed out to be applied.
+ * A node's log: entries in storage, followed by unstable entries that are not known to be durable. Invariant:
+ * `applied <= applying <= committed <= lastIndex`. Entries up to `applying` have been returned to the application to be
+ * applied.
  */
 export class RaftLog {
   readonly unstable: UnstableLog
@@ -95,8 +99,8 @@ export class RaftLog {
   }
 
   /**
-   * True when a log that ends with this entry is at least as complete as this one: a later last term wins, then the greater
-   * length. (Raft paper, section 5.4.1.)
+   * True if a log that ends at `index` and `term` is at least as up to date as this log. The later last term wins; if
+   * the terms are equal, the longer log wins. (Raft paper, section 5.4.1.)
    */
   isUpToDate(index: LogIndex, term: Term): boolean {
     const { lastTerm } = this
@@ -142,9 +146,10 @@ export class RaftLog {
   }
 
   /**
-   * Appends the entries of a leader's append. If the log has the entry that they follow, adds those that are missing
-   * and returns the index of the last one; otherwise returns `undefined`. An entry with another term than the leader's
-   * is replaced, and so is everything after it. Committed entries never differ. (Raft paper, figure 2, AppendEntries.)
+   * Handles the entries of an append message (etcd's `maybeAppend`). If the log matches at `prevIndex`, appends the
+   * missing entries and returns the index of the last entry in the slice; otherwise returns `undefined`. A conflicting
+   * entry is replaced, together with everything after it. Committed entries never conflict. (Raft paper, figure 2,
+   * AppendEntries.)
    */
   appendSlice({ prevIndex, prevTerm, entries }: LogSlice, leaderCommit: LogIndex): LogIndex | undefined {
     if (!this.matches(prevIndex, prevTerm)) return undefined
@@ -158,7 +163,7 @@ export class RaftLog {
     return last
   }
 
-  /** Replaces everything from the index of the first given entry on. */
+  /** Appends entries, overwriting the log from the first entry's index onward. */
   append(entries: readonly Entry[]): void {
     if (entries.length === 0) return
     assert(entries[0]!.index > this.#committed, 'committed entries are never replaced')
@@ -166,8 +171,8 @@ export class RaftLog {
   }
 
   /**
-   * Finds the last entry at or below `index` whose term is at most `term`. Another log that has `term` at `index` can agree with
-   * this one only up to there. The result has term 0 when this log no longer knows the term.
+   * Finds the last entry at or below `index` whose term is at most `term`. Another log that has `term` at `index` can
+   * match this log only up to that entry. The returned term is 0 if the entry has been compacted.
    */
   findConflictByTerm(index: LogIndex, term: Term): { readonly index: LogIndex; readonly term: Term } {
     for (let at = index; at > 0; at--) {
@@ -198,7 +203,7 @@ export class RaftLog {
     return true
   }
 
-  /** The host has applied the entries up to `index`, which have `bytes` encoded bytes. */
+  /** Records that the application has applied the entries up to `index`. `bytes` is their encoded size. */
   appliedTo(index: LogIndex, bytes: number): void {
     assert(
       index >= this.#applied && index <= this.#committed,
@@ -210,12 +215,16 @@ export class RaftLog {
     this.#isApplyingPaused = this.#applyingBytes >= this.#maxApplyingBytes
   }
 
-  /** Entries up to `index`, of `bytes` encoded bytes, have been handed out to be applied. */
+  /**
+   * Records that the entries up to `index` have been returned to the application to be applied. `bytes` is their
+   * encoded size.
+   */
   acceptApplying(index: LogIndex, bytes: number, mayBeUnstable: boolean): void {
     assert(index <= this.#committed, 'only committed entries are applied')
     this.#applying = index
     this.#applyingBytes += bytes
-    // Pause also when only a part was handed out: the next entry did not fit into the remaining quota.
+    // Also pause if only some of the committed entries were returned, because the next entry did not fit into the
+    // remaining quota.
     this.#isApplyingPaused = this.#applyingBytes >= this.#maxApplyingBytes || index < this.#maxAppliable(mayBeUnstable)
   }
 
@@ -224,7 +233,10 @@ export class RaftLog {
     return this.#applying < this.#maxAppliable(mayBeUnstable)
   }
 
-  /** Committed entries to apply next. `mayBeUnstable` includes entries that are not durable on this node yet. */
+  /**
+   * Returns the committed entries to apply next. `allowUnstable` includes entries that are not durable on this node
+   * yet.
+   */
   nextCommitted(mayBeUnstable: boolean): readonly Entry[] {
     if (!this.hasNextCommitted(mayBeUnstable)) return []
     const maxBytes = this.#maxApplyingBytes - this.#applyingBytes
@@ -257,7 +269,7 @@ export class RaftLog {
     return mayBeUnstable ? this.#committed : Math.min(this.#committed, this.unstable.offset - 1)
   }
 
-  /** Index of the first entry that this log lacks or has with another term. */
+  /** Index of the first given entry that is missing from this log or has a different term here. */
   #findConflict(entries: readonly Entry[]): LogIndex | undefined {
     for (const { index, term } of entries) {
       if (this.matches(index, term)) continue

@@ -4,8 +4,9 @@ import type { RaftLogger } from '../logger.ts'
 import type { Snapshot } from '../message.ts'
 
 /**
- * The tail of the log that is not known to be durable: an optional received snapshot, then `entries`, which begin at
- * index `offset`. Entries below `offsetInProgress` have been handed to the host, which is writing them.
+ * The tail of the log that is not known to be durable: an optional received snapshot, followed by `entries`, which
+ * begin at index `offset`. Entries below `offsetInProgress` have been returned to the application, which is persisting
+ * them.
  */
 export class UnstableLog {
   readonly #logger: RaftLogger
@@ -15,7 +16,7 @@ export class UnstableLog {
   #snapshot: Snapshot | undefined
   #isSnapshotInProgress = false
 
-  /** The stored log ends before `offset`, and nothing is unstable. */
+  /** Creates an empty unstable log. `offset` is the index after the last stored entry. */
   constructor(offset: LogIndex, logger: RaftLogger) {
     this.#offset = offset
     this.#offsetInProgress = offset
@@ -38,12 +39,15 @@ export class UnstableLog {
     return this.#snapshot
   }
 
-  /** First index of the log while a snapshot waits to be stored. Otherwise `undefined`: storage knows it. */
+  /**
+   * First index of the log if there is an unstable snapshot. Otherwise `undefined`, and the caller must query the
+   * storage.
+   */
   get firstIndex(): LogIndex | undefined {
     return this.#snapshot === undefined ? undefined : this.#snapshot.index + 1
   }
 
-  /** Last index of the whole log. When nothing is unstable, the stored log ends there. */
+  /** Last index of the whole log, even if there are no unstable entries. */
   get lastIndex(): LogIndex {
     return this.#offset + this.#entries.length - 1
   }
@@ -62,7 +66,7 @@ export class UnstableLog {
     return this.#offset + this.#entries.length > this.#offsetInProgress
   }
 
-  /** Entries that have not been handed to the host yet. */
+  /** Entries that have not been returned to the application yet. */
   nextEntries(): readonly Entry[] {
     return this.#entries.slice(this.#offsetInProgress - this.#offset)
   }
@@ -75,15 +79,15 @@ export class UnstableLog {
     return this.#entries.length > 0
   }
 
-  /** Marks everything unstable as being written by the host. */
+  /** Marks all unstable entries and the snapshot as being persisted by the application. */
   accept(): void {
     if (this.#entries.length > 0) this.#offsetInProgress = this.#offset + this.#entries.length
     if (this.#snapshot !== undefined) this.#isSnapshotInProgress = true
   }
 
   /**
-   * Entries up to `index` are durable, if the entry at `index` still has `term`. Otherwise it was replaced while it was being
-   * written, and the new entry gets an acknowledgement of its own.
+   * Marks the entries up to `index` as durable, if the entry at `index` still has `term`. Otherwise the entry was
+   * replaced while it was being written, and its replacement is acknowledged separately.
    */
   stableTo(index: LogIndex, term: Term): void {
     const known = this.term(index)
@@ -123,7 +127,8 @@ export class UnstableLog {
   }
 
   /**
-   * Truncates the log at the first given entry and appends the entries (at least one). They have to be written again.
+   * Truncates the log at the first given entry and appends the entries, which must not be empty. The appended entries
+   * are not yet in progress, even if the ones that they replace were.
    */
   append(entries: readonly Entry[]): void {
     const from = entries[0]!.index

@@ -12,7 +12,7 @@ export class RaftMembershipError extends StrataError {
 }
 
 export interface ChangerOptions {
-  /** Last index of the log. A new member is first probed there. */
+  /** Last index of the log. Probing of a new member starts at this index. */
   readonly lastIndex: LogIndex
   readonly maxInflightCount: number
   readonly maxInflightBytes: number
@@ -26,8 +26,9 @@ const changerOptionsCheck = is.object<ChangerOptions>({
 const changesCheck = is.arrayOf(confChangeSingleCheck)
 
 /**
- * Computes new memberships and leaves the given ones unchanged. Adding or removing a single voter may take effect
- * immediately, because old and new majorities always overlap. Any other change of voters needs a joint configuration.
+ * Computes a new configuration from a conf change, without modifying its input (etcd's `confchange.Changer`). Adding or
+ * removing a single voter may take effect immediately, because old and new majorities always overlap. Any other change
+ * of voters needs a joint configuration.
  */
 export class MembershipChanger {
   readonly #options: ChangerOptions
@@ -38,8 +39,8 @@ export class MembershipChanger {
   }
 
   /**
-   * Changes that take effect immediately.
-   * @throws RaftMembershipError when more than one voter would change, or the configuration is joint
+   * Applies changes without a joint configuration.
+   * @throws RaftMembershipError if more than one voter would change, or the configuration is joint
    */
   simple(members: Members, changes: readonly ConfChangeSingle[]): Members {
     checkArgument('members', members, membersCheck)
@@ -98,7 +99,7 @@ export class MembershipChanger {
   }
 }
 
-/** A membership that is being changed. */
+/** A mutable copy of a membership, to which changes are applied. */
 class Draft {
   readonly #options: ChangerOptions
   readonly incoming: Set<NodeId>
@@ -120,7 +121,7 @@ class Draft {
 
   apply(changes: readonly ConfChangeSingle[]): void {
     for (const { type, nodeId } of changes) {
-      // An id of 0 marks a change that the host has cancelled.
+      // An id of 0 marks a change that the application has cancelled.
       if (nodeId === 0) continue
       if (type === 'add-node') this.#makeVoter(nodeId)
       else if (type === 'add-learner-node') this.#makeLearner(nodeId)

@@ -14,7 +14,7 @@ export interface NumberedReady extends Ready {
 
 interface Unpersisted {
   readonly number: number
-  /** Messages of the node to itself, delivered when the Ready with this number is durable. */
+  /** Self-addressed messages, which are stepped when the Ready with this number is durable. */
   readonly messages: readonly Message[]
 }
 
@@ -25,9 +25,9 @@ interface Applying {
 }
 
 /**
- * A node whose Readies are numbered. The host of many groups can write the Readies of all of them in one batch and then
- * report to each node up to which number it is durable. Several Readies may be in flight. Entries are handed out to be
- * applied only when they are durable on this node. (raft-rs: `on_persist_ready`.)
+ * A node whose Readies are numbered, so that several may be in flight. An application with many groups can persist all
+ * their Readies in one batch, and then report the last durable number to each node. Committed entries are returned only
+ * once they are durable on this node. (raft-rs: `on_persist_ready`.)
  */
 export class AsyncReadyNode extends RawNode {
   readonly #tracker: ReadyTracker
@@ -44,7 +44,7 @@ export class AsyncReadyNode extends RawNode {
     return this.#tracker.hasReady
   }
 
-  /** The snapshot that the next Ready will contain. The host must apply it in place of all its data of the group. */
+  /** The snapshot that the next Ready will contain. The application must replace all of the group's data with it. */
   get pendingSnapshot(): Snapshot | undefined {
     return this.raft.core.log.unstable.nextSnapshot
   }
@@ -63,11 +63,13 @@ export class AsyncReadyNode extends RawNode {
     const toSelf: Message[] = []
     for (const message of takeMessagesAfterAppend(core))
       (message.to === core.id ? toSelf : persistedMessages).push(message)
-    // Vote requests wait until this Ready is durable. Otherwise a crash could lose entries that the request counted, and the node
-    // could campaign again in the same term with its shorter log and votes that were given to the longer one.
+    // Vote requests wait until this Ready is durable. Otherwise a crash could lose entries that the request
+    // advertised. The node could then campaign again in the same term with a shorter log, and count votes that were
+    // granted for the longer log.
     for (const message of takeMessages(core)) (message.type === 'vote' ? persistedMessages : messages).push(message)
     const { hasEntries } = core.log.unstable
-    // After a change of term the unstable entries need a new acknowledgement: the node ignores those of older terms.
+    // After a term change the unstable entries need a new acknowledgement, because the node ignores acknowledgements
+    // from older terms.
     const isNewTerm = hardState !== undefined && hasEntries
     if (entries.length > 0 || snapshot !== undefined || isNewTerm) {
       const index = hasEntries ? core.log.lastIndex : 0
@@ -97,7 +99,7 @@ export class AsyncReadyNode extends RawNode {
     }
   }
 
-  /** All Readies up to this number are durable. */
+  /** Reports that all Readies up to this number are durable. */
   persisted(number: number): void {
     checkArgument('number', number, is.anyNumber)
     assert(number <= this.#number, 'only a Ready that was handed out can be durable')
@@ -106,7 +108,10 @@ export class AsyncReadyNode extends RawNode {
     }
   }
 
-  /** The host has applied the committed entries up to `index`. It may be in the middle of a Ready. */
+  /**
+   * Reports that the committed entries up to `index` have been applied. `index` may be in the middle of a Ready's
+   * entries.
+   */
   appliedTo(index: LogIndex): void {
     checkArgument('index', index, is.anyNumber)
     let bytes = 0

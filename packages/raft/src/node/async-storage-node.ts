@@ -8,12 +8,12 @@ import { type Ready, ReadyTracker, takeMessages, takeMessagesAfterAppend } from 
  * A node that sends its storage messages without waiting for the responses, so that several Readies may be in flight
  * (etcd's `AsyncStorageWrites`).
  *
- * A `storage-append` goes to {@link appendThread}, a `storage-apply` to {@link applyThread}. When the host has
- * processed a message, it delivers the `responses` of that message, to this node and to others. It handles the messages
- * to each thread in order and loses none. The two threads need not wait for each other.
+ * A `storage-append` goes to {@link appendThread}, a `storage-apply` to {@link applyThread}. When the application has
+ * processed a message, it delivers that message's `responses`, to this node and to others. It must handle the messages
+ * to each thread in order and must not drop any. The two threads need not wait for each other.
  *
- * A `storage-append` without responses need not be synced, and a `storage-apply` never has to be. The entries and hard
- * state of a Ready are repeated in its messages, so the host acts on the messages alone.
+ * A `storage-append` without responses need not be synced, and a `storage-apply` never needs a sync. The entries and
+ * hard state of a Ready are repeated in its messages, so the application only has to handle the messages.
  */
 export class AsyncStorageNode extends RawNode {
   readonly #tracker: ReadyTracker
@@ -51,9 +51,9 @@ export class AsyncStorageNode extends RawNode {
   }
 
   /**
-   * The response that reports, once the append is done, how far the log is durable. It carries the current term and is
-   * ignored in a later one: by then entries may have been replaced twice, and match by index and term without being
-   * durable.
+   * Builds the response that reports how far the log is durable once the append is done. It carries the current term
+   * and is ignored in a later term. This prevents an ABA problem: entries may have been replaced twice by then, and
+   * match by index and term without being durable.
    */
   #appendResponse(snapshot: Snapshot | undefined): Message[] {
     const { log, id, term } = this.raft.core

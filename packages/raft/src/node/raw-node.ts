@@ -51,7 +51,7 @@ const responseTypes: ReadonlySet<MessageType> = new Set<MessageType>([
 
 const typeCheck = is.oneOf('conf-change', 'conf-change-v2')
 
-/** The API that all three node types share. The subclasses differ in how the host writes the log. */
+/** The API that all three node types share. The subclasses differ in how the application persists the log. */
 export abstract class RawNode {
   protected readonly raft: Raft
 
@@ -61,7 +61,7 @@ export abstract class RawNode {
     this.raft = new Raft(deps, options)
   }
 
-  /** True when `ready` has something for the host to do. */
+  /** True if `ready` would return work for the application. */
   abstract get hasReady(): boolean
 
   get role(): RaftRole {
@@ -119,7 +119,10 @@ export abstract class RawNode {
     this.#propose([{ type: 'normal', term: 0, index: 0, data, context }])
   }
 
-  /** Proposes one entry for each element, all of them or none. Followers get them in the same append. @throws RaftProposalDroppedError */
+  /**
+   * Proposes one entry for each element. Either all are accepted or all are dropped. Followers receive them in the same
+   * append. @throws RaftProposalDroppedError
+   */
   proposeAll(entries: readonly Uint8Array[]): void {
     checkArgument('entries', entries, is.byteArrays)
     this.#propose(entries.map((data): Entry => ({ type: 'normal', term: 0, index: 0, data, context: noBytes })))
@@ -137,7 +140,7 @@ export abstract class RawNode {
     this.#propose([{ type, term: 0, index: 0, data, context }])
   }
 
-  /** The host calls this when it applies a committed membership change. @throws RaftMembershipError */
+  /** Must be called when the application applies a committed membership change. @throws RaftMembershipError */
   applyConfChange(change: ConfChange): ConfState {
     checkArgument('change', change, confChangeCheck)
     return this.raft.applyConfChange(change)
@@ -162,7 +165,7 @@ export abstract class RawNode {
     if (this.role === 'leader') expediteCommit(this.raft.core, index)
   }
 
-  /** Sends a heartbeat to the node `to`, or to all members, now. Does nothing if this node does not lead. */
+  /** Immediately sends a heartbeat to the node `to`, or to all members. Does nothing unless this node is the leader. */
   ping(to?: NodeId): void {
     if (to !== undefined) checkArgument('to', to, is.anyNumber)
     if (this.role !== 'leader') return
@@ -176,8 +179,8 @@ export abstract class RawNode {
   }
 
   /**
-   * Makes a leader a follower. It can lead again only in a later term. For use after a failed leader transfer, whose
-   * `timeout-now` may still arrive: see {@link Lease}.
+   * Makes a leader step down. It can become leader again only in a later term. Use it after a failed leader transfer,
+   * whose `timeout-now` may still arrive; see {@link Lease}.
    */
   stepDown(): void {
     const { core } = this.raft
@@ -188,7 +191,7 @@ export abstract class RawNode {
     this.#local('forget-leader', {})
   }
 
-  /** The host could not deliver messages to the node `id`, so some are probably lost. */
+  /** Reports that messages could not be delivered to the node `id`, so some are probably lost. */
   reportUnreachable(id: NodeId): void {
     checkArgument('id', id, is.unsigned)
     this.#local('unreachable', { from: id })

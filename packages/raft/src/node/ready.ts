@@ -5,13 +5,16 @@ import type { HardState, Message, Snapshot } from '../message.ts'
 import type { RaftCore, ReadState } from '../raft-core.ts'
 import type { RaftRole } from '../role.ts'
 
-/** State that need not be stored. */
+/** Volatile state that need not be persisted. */
 export interface SoftState {
   readonly leader: NodeId
   readonly role: RaftRole
 }
 
-/** Work for the host: write, then send, then apply. Each kind of node documents which of these steps may overlap. */
+/**
+ * The work that the application must do: persist, then send, then apply. Each kind of node documents which of these
+ * steps may overlap.
+ */
 export interface Ready {
   /** Undefined when it has not changed. */
   readonly softState: SoftState | undefined
@@ -35,7 +38,8 @@ export interface Ready {
 export class ReadyTracker {
   readonly #core: RaftCore
   /**
-   * True when committed entries may be handed out before they are durable here. The host must then write a Ready before it applies it.
+   * True if committed entries may be returned before they are durable locally. The application must then persist a
+   * Ready before it applies it.
    */
   readonly #mayBeUnstable: boolean
   #leader: NodeId

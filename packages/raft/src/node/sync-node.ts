@@ -7,12 +7,12 @@ import { RawNode } from './raw-node.ts'
 import { type Ready, ReadyTracker, takeMessages, takeMessagesAfterAppend } from './ready.ts'
 
 /**
- * A node for a host that works sequentially: call `ready`, write its contents durably, send its messages, apply its
- * entries, call `advance`. A Ready may contain an entry both to write and to apply.
+ * A node for an application that works sequentially: call `ready`, persist its contents, send its messages, apply its
+ * entries, and call `advance`. The same entry may appear in both `entries` and `committedEntries` of a Ready.
  */
 export class SyncNode extends RawNode {
   readonly #tracker: ReadyTracker
-  /** Messages of the node to itself, delivered by `advance`. Undefined when there is no Ready to advance. */
+  /** Self-addressed messages that `advance` steps. `undefined` if no Ready is outstanding. */
   #onAdvance: Message[] | undefined
 
   constructor(deps: RaftDeps, options: RaftOptions) {

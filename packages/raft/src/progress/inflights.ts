@@ -3,8 +3,8 @@ import { assert, checkArgument, is, type LogIndex } from '@stratakv/core'
 export const inflightsCheck = is.implementing('Inflights', 'add', 'freeTo')
 
 /**
- * The window of appends to a follower that are sent and not acknowledged, oldest first. It is full at `maxCount` appends or once
- * they carry `maxBytes` bytes of payload. It allocates nothing before the first append.
+ * The sliding window of unacknowledged appends to a follower, oldest first. It is full at `maxCount` appends or
+ * `maxBytes` bytes of payload. It allocates nothing before the first append.
  */
 export class Inflights {
   readonly #maxCount: number
@@ -29,14 +29,17 @@ export class Inflights {
     return this.count >= this.#maxCount || this.#bytes >= this.#maxBytes
   }
 
-  /** The window must not be full. `lastIndex` must not be lower than that of the append before. */
+  /**
+   * Records a sent append. The window must not be full, and `lastIndex` must not be lower than that of the previous
+   * append.
+   */
   add(lastIndex: LogIndex, bytes: number): void {
     assert(!this.isFull, 'nothing is sent past a full window')
     this.#items.push(lastIndex, bytes)
     this.#bytes += bytes
   }
 
-  /** Removes the appends whose entries are all acknowledged, that is up to `index`. */
+  /** Removes the appends whose last index is at or below `index`. */
   freeTo(index: LogIndex): void {
     while (this.#begin < this.#items.length && this.#items[this.#begin]! <= index) {
       this.#bytes -= this.#items[this.#begin + 1]!

@@ -17,8 +17,8 @@ const fieldsCheck = is.having({
 })
 
 /**
- * What a leader knows of a follower's log. Up to `match` the follower has the leader's entries, durably. `next` is the first
- * entry to send. Always `match < next`.
+ * The leader's view of a follower's replication progress. The follower has durably stored the leader's entries up to
+ * `match`, and `next` is the first entry to send. Invariant: `match < next`.
  */
 export class Progress {
   match: LogIndex
@@ -31,7 +31,7 @@ export class Progress {
   /** True while sending waits for a response from the follower, after a probe or because the window is full. */
   isFlowPaused = false
   isLearner: boolean
-  /** The last commit index sent to the follower, capped at the entries that it was sent. */
+  /** The last commit index sent to the follower, capped at the last entry sent to it. */
   sentCommit: LogIndex = 0
   /** The follower's own commit index, if followers report it (see `RaftOptions.reportCommit`). */
   committed: LogIndex = 0
@@ -71,7 +71,7 @@ export class Progress {
     this.sentCommit = index
   }
 
-  /** An append of `count` entries from `next` on, with `payloadBytes` bytes of payload, was sent. */
+  /** Records that an append was sent, with `count` entries starting at `next` and `payloadBytes` bytes of payload. */
   entriesSent(count: number, payloadBytes: number): void {
     assert(this.state !== 'snapshot', 'a follower that needs a snapshot gets no appends')
     if (this.state === 'probe') {
@@ -86,7 +86,7 @@ export class Progress {
     this.isFlowPaused = this.inflights.isFull
   }
 
-  /** True when sending the follower this commit index could let it commit more. */
+  /** True if sending this commit index could advance the follower's commit index. */
   canRaiseCommit(commit: LogIndex): boolean {
     return commit > this.sentCommit && this.sentCommit < this.next - 1
   }
@@ -95,7 +95,10 @@ export class Progress {
     this.sentCommit = commit
   }
 
-  /** The follower has everything up to `index`. Returns false when that was known. */
+  /**
+   * Records that the follower has all entries up to `index` (etcd's `MaybeUpdate`). Returns false if `match` was
+   * already at or past `index`.
+   */
   acknowledge(index: LogIndex): boolean {
     if (index <= this.match) return false
     this.match = index
@@ -105,8 +108,9 @@ export class Progress {
   }
 
   /**
-   * The follower rejected an append because its entry at `rejected` differs or is missing. The logs may agree up to
-   * `hint`, so the next append begins after it. Returns false, and changes nothing, when the rejection is stale.
+   * Handles a rejected append (etcd's `MaybeDecrTo`): the follower's entry at `rejected` differs or is missing. The
+   * logs may match up to `hint`, so the next append begins after it. Returns false, and changes nothing, if the
+   * rejection is stale.
    */
   reject(rejected: LogIndex, hint: LogIndex): boolean {
     if (this.state === 'replicate') {

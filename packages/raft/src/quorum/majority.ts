@@ -3,7 +3,7 @@ import type { NodeId } from '../conf-state.ts'
 
 export type VoteResult = 'pending' | 'lost' | 'won'
 
-/** A set of voters. An empty set agrees to everything, so that the `outgoing` half of {@link JointVoters} can be empty. */
+/** A set of voters. An empty set wins every vote, so that the `outgoing` half of {@link JointVoters} can be empty. */
 export type Voters = ReadonlySet<NodeId>
 
 export function majorityOf(voterCount: number): number {
@@ -26,7 +26,7 @@ export function majorityCommitted(voters: Voters, acked: (id: NodeId) => LogInde
   return indexes[majorityOf(voters.size) - 1]!
 }
 
-/** `votes` has true or false for each voter that has responded. */
+/** Tallies an election. `votes` holds true (granted) or false (rejected) for each voter that has responded. */
 export function majorityVote(voters: Voters, votes: ReadonlyMap<NodeId, boolean>): VoteResult {
   checkArgument('voters', voters, is.anyObject)
   checkArgument('votes', votes, is.anyObject)

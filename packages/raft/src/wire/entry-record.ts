@@ -21,10 +21,10 @@ export function entryFromMessage(entry: eraftpb.Entry): Entry {
   return { type, term, index, data, context }
 }
 
-/** Tags of the fields that come before `data` in a normal entry, and of `data`. */
+/** Protobuf tags of the fields of a normal entry, in encoding order. */
 const tags = { term: 0x10, index: 0x18, data: 0x22 } as const
 
-/** Maximum size of an entry header: three tags, two varints of 8 bytes and a length of 5. */
+/** Maximum size of an entry header: three tags, two varints of up to 8 bytes, and a length of up to 5 bytes. */
 export const maxEntryHeaderBytes = 24
 
 /**
@@ -49,7 +49,7 @@ export function putEntryHeader(data: Uint8Array, term: Term, index: LogIndex): v
   for (let at = 0; at < header.length; at++) target[at] = header[at]!
 }
 
-/** The encoded entry as a view, if the bytes in front of its data happen to be its header. */
+/** Returns the encoded entry as a view of existing memory, if the bytes in front of its data match its header. */
 function recordInPlace({ type, term, index, data, context }: Entry): Uint8Array | undefined {
   if (type !== 'normal' || context.length > 0 || data.length === 0 || data.byteOffset === 0) return undefined
   const header = encodeHeader(term, index, data.length)

@@ -1,6 +1,6 @@
 /**
- * Protobuf encoding of Raft entries, membership changes and messages, in TiKV's format (eraftpb). For hosts that store
- * or send them; the algorithm itself does not need it.
+ * Protobuf encoding of Raft entries, membership changes and messages, in TiKV's format (eraftpb). For applications that
+ * store or send them; the algorithm itself does not need it.
  *
  * @packageDocumentation
  */

@@ -25,7 +25,7 @@ const numberOf: Readonly<Record<PeerMessageType, eraftpb.MessageType>> = {
 }
 const typeOf = new Map(Object.entries(numberOf).map(([type, number]) => [number, type as PeerMessageType]))
 
-/** A message between nodes as eraftpb.Message. @throws RaftRecordError for messages that a node only sends to itself */
+/** Converts a message between nodes to eraftpb.Message. @throws RaftRecordError for local message types */
 export function messageToRecord(message: Message): eraftpb.Message {
   checkArgument('message', message, is.anyObject)
   const { type, to, from, term, logTerm, index, entries, commit, snapshot, reject, rejectHint, context } = message
@@ -48,7 +48,7 @@ export function messageToRecord(message: Message): eraftpb.Message {
   })
 }
 
-/** @throws RaftRecordError for messages that no node sends */
+/** @throws RaftRecordError if the type is unknown, or a snapshot is missing or unexpected */
 export function messageFromRecord(message: eraftpb.Message): Message {
   checkArgument('message', message, is.anyObject)
   const { msgType, to, from, term, logTerm, index, entries, commit, snapshot, reject, rejectHint, context } = message

@@ -1,6 +1,8 @@
 import { StrataError } from '@stratakv/core'
 
-/** Bytes are not a valid Raft record, or a value has no wire representation. */
+/**
+ * The bytes are not a valid encoding of a Raft entry, message or conf change, or a value has no wire representation.
+ */
 export class RaftRecordError extends StrataError {
   readonly code = 'RAFT_RECORD'
   constructor(detail: string, options?: ErrorOptions) {

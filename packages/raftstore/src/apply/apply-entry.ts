@@ -42,7 +42,7 @@ export type ApplyEffect =
   | { readonly type: 'prepare-merge' }
   | { readonly type: 'rollback-merge' }
   /**
-   * The region `source` has been merged away. `caughtUp` holds the entries of the source that this store had not
+   * The region `source` was merged into this one. `catchUpEntries` holds the source's entries that this store had not
    * applied yet.
    */
   | { readonly type: 'commit-merge'; readonly source: Region; readonly caughtUp: readonly AppliedEntry[] }
@@ -58,7 +58,7 @@ export interface AppliedEntry {
    * True for an entry without a command: a new leader's no-op, or the replacement for a conf change that Raft rejected.
    */
   readonly isEmpty: boolean
-  /** Size of the changes of a write. */
+  /** Total size of the keys and values that the entry writes. */
   readonly bytesWritten: number
   readonly keysWritten: number
 }
@@ -70,11 +70,11 @@ export interface ApplyTarget {
   /** True once this region has been merged into another. Entries committed after that have no effect. */
   isMerged: boolean
   /**
-   * Called when entries are staged in the write batch: their result is final, but not in the engine yet. Called in log
-   * order, possibly not for all entries.
+   * Called when entries are staged in the write batch: their result is final, but not in the engine yet. Calls follow
+   * log order, but may skip entries.
    */
   onStaged(entries: readonly AppliedEntry[]): void
-  /** The command of an entry, if this replica proposed it and still has the decoded form. */
+  /** Returns the decoded command of an entry if this replica proposed it and still has it in memory. */
   commandAt(position: LogPosition): RegionCommand | undefined
   /** Called when entries are in the engine and visible to new snapshots. Called in log order for all entries. */
   onApplied(entries: readonly AppliedEntry[]): void
@@ -95,7 +95,7 @@ export interface ApplyContext {
 
 /**
  * Computes the result of an entry without writing anything. An entry that is no longer valid for the region only
- * advances the applied index. `known` is the entry's command, if it is already decoded.
+ * advances the applied index. `decodedCommand` is the entry's command, if it is already decoded.
  * @throws CommandRecordError, MergeSourceLostError
  */
 export function applyEntry(
@@ -121,7 +121,7 @@ export function applyEntry(
       const { truncated } = state.progress
       // The command is a no-op if the entries are already compacted. It never compacts its own entry.
       const isEffective = body.index > truncated.index && body.index < entry.index
-      // The target of a merge needs the log of the source.
+      // A merge source must keep its log, because the target needs those entries.
       if (!isEffective || state.merging !== undefined) return noEffect(after, undefined)
       const to = { index: body.index, term: body.term }
       return {
@@ -218,7 +218,7 @@ function catchUp(
   let state = local.state
   const from = state.progress.applied.index + 1
   if (from > commit) return []
-  // The local log is valid before `sentFrom`. From there on it may hold entries that were never committed.
+  // The local log is valid before `firstSentIndex`. From that index on it may hold entries that were never committed.
   const sentFrom = entries[0]?.index ?? commit + 1
   const own = from < sentFrom ? local.entries(from, sentFrom) : []
   const missing = [...own, ...entries.filter(({ index }) => index >= Math.max(from, sentFrom))]

@@ -11,7 +11,10 @@ export class PeerChangeError extends StrataError {
   }
 }
 
-/** Raft's membership, as the roles of the peers define it. (TiKV components/raftstore/src/store/util.rs, conf_state_from_region.) */
+/**
+ * Derives the Raft ConfState from the roles of the region's peers. (TiKV components/raftstore/src/store/util.rs,
+ * conf_state_from_region.)
+ */
 export function confStateOfRegion({ peers }: Region): ConfState {
   const isJoint = peers.some(({ role }) => isJointRole(role))
   const idsOf = (...roles: PeerRole[]) => peers.filter(({ role }) => roles.includes(role)).map(({ id }) => id)
@@ -42,7 +45,10 @@ export function confChangeOf(changes: readonly PeerConfChange[], context: Uint8A
   }
 }
 
-/** The region after the changes. Its `confVer` grows by one for each peer that changes. @throws PeerChangeError */
+/**
+ * Returns the region after the conf changes. Its `confVer` is incremented once for each peer that changes. @throws
+ * PeerChangeError
+ */
 export function changePeers(region: Region, changes: readonly PeerConfChange[]): Region {
   if (changes.length === 0) return leaveJoint(region)
   if (isJointRegion(region))

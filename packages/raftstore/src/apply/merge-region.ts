@@ -25,7 +25,10 @@ export function haveSameStores({ peers: left }: Region, { peers: right }: Region
   return left.length === right.length && left.every(({ storeId, role }) => hasEtcd(storeId, role))
 }
 
-/** The source region after PrepareMerge. Its new epoch rejects requests that carry the old one. @throws MergeError */
+/**
+ * Returns the source region after PrepareMerge. The epoch is bumped, so requests with the old epoch are rejected.
+ * @throws MergeError
+ */
 export function preparedRegion(region: Region, target: Region): Region {
   if (!areAdjacent(region, target)) throw new MergeError(region, `region ${target.id} is not adjacent`)
   const { confVer, version } = region.epoch

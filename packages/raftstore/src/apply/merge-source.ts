@@ -6,7 +6,7 @@ import type { RegionState } from '../region-state.ts'
 export interface MergeSource {
   /** The region's state after the last staged entry. */
   readonly state: RegionState
-  /** Reads the entries `[from, to)` of the replica's log. They must not be staged yet. */
+  /** Reads the entries `[from, to)` of the replica's log. They must not have been staged in a write batch yet. */
   readonly entries: (from: LogIndex, to: LogIndex) => readonly Entry[]
 }
 

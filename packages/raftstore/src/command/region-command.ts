@@ -8,7 +8,7 @@ export interface PeerConfChange {
   readonly peer: Peer
 }
 
-/** A region that a split creates. */
+/** One new region of a batch split (TiKV's `SplitRequest`). */
 export interface SplitPart {
   /** The new region's end key with `rightDerive`, otherwise its start key. */
   readonly splitKey: Uint8Array
@@ -29,8 +29,8 @@ export type CommandBody =
   /** Prepares to merge the region into `target`. Every replica of the region has the entries before `minIndex`. */
   | { readonly type: 'prepare-merge'; readonly minIndex: LogIndex; readonly target: Region }
   /**
-   * Proposed on the target: merges in `source`, whose last entry is at `commit`. Some source replicas may lack
-   * `entries`.
+   * Proposed on the target region to merge `source` into it. `commit` is the index of the source's PrepareMerge entry.
+   * `entries` are the source's entries that some of its replicas may lack.
    */
   | {
       readonly type: 'commit-merge'
@@ -40,20 +40,25 @@ export type CommandBody =
     }
   /** Aborts the merge that was prepared at index `commit`. The region serves requests again. */
   | { readonly type: 'rollback-merge'; readonly commit: LogIndex }
-  /** Every replica computes a hash of its data as of this entry. `context` selects the method. */
+  /**
+   * Makes every replica compute a hash of its data as of this entry. `context` selects the consistency check method.
+   */
   | { readonly type: 'compute-hash'; readonly context: Uint8Array }
   /** Distributes the hash that the leader computed at `index`. */
   | { readonly type: 'verify-hash'; readonly index: LogIndex; readonly hash: Uint8Array; readonly context: Uint8Array }
 
 export interface RegionCommand {
-  /** The region's epoch when the command was proposed. A command with an old epoch may have no effect: see `epochChecks`. */
+  /**
+   * The region's epoch when the command was proposed. A command with a stale epoch may be rejected when it is applied;
+   * see `epochChecks`.
+   */
   readonly epoch: RegionEpoch
   readonly body: CommandBody
 }
 
 /**
- * Which counters of the epoch must be unchanged for a command to take effect. (TiKV components/raftstore/src/store/util.rs, admin command
- * epochs.)
+ * Returns which epoch fields must be unchanged for a command to take effect. (TiKV
+ * components/raftstore/src/store/util.rs, admin command epochs.)
  */
 export function epochChecks({ type }: CommandBody): { readonly version: boolean; readonly confVer: boolean } {
   switch (type) {
@@ -73,10 +78,13 @@ export function epochChecks({ type }: CommandBody): { readonly version: boolean;
   }
 }
 
-/** Per-change overhead counted against the entry limit: type, column family and lengths as an entry carries them. */
+/**
+ * Encoding overhead of one change in a log entry (type, column family and lengths). It counts toward
+ * `raft-entry-max-size`.
+ */
 const changeOverheadBytes = 16
 
-/** Size of a write as the entry limit counts it: keys, values and the overhead of each change. */
+/** Size of a write as counted toward `raft-entry-max-size`: keys, values and the overhead of each change. */
 export function changesBytes(changes: readonly Modify[]): number {
   let bytes = 0
   for (const change of changes) {

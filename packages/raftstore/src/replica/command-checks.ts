@@ -15,8 +15,9 @@ export interface CommandLimits {
 }
 
 /**
- * Validates a command before it is proposed. A committed entry that cannot be applied would stop every replica, again after each restart.
- * Only writes, conf changes and splits carry outside input unchanged: `MergeDriver` builds merges from the store's own replicas.
+ * Validates a command before it is proposed. A committed entry that cannot be applied would crash every replica, and
+ * would do so again after each restart. Only writes, conf changes and splits are validated, because they carry external
+ * input. `MergeDriver` builds merge commands from the store's own replicas.
  * @throws InvalidWriteError, EpochNotMatchError, PeerChangeError, SplitError
  */
 export function checkCommand(region: Region, command: RegionCommand, limits: CommandLimits): void {
@@ -54,7 +55,10 @@ function isBytes(value: Uint8Array): boolean {
   return ArrayBuffer.isView(value) && value.BYTES_PER_ELEMENT === 1
 }
 
-/** True for the only command that followers forward to their leader. Anything else would bypass {@link checkCommand}. */
+/**
+ * True if the entries are a single RollbackMerge, the only command that followers may forward to their leader. Any
+ * other command would bypass {@link checkCommand}.
+ */
 export function isForwardable(entries: readonly Entry[]): boolean {
   const [entry] = entries
   if (entries.length !== 1 || entry?.type !== 'normal') return false

@@ -21,9 +21,9 @@ interface ActiveHandover {
 }
 
 /**
- * Lets the store's observers prepare before a leader hands over its region by a leader transfer or a merge. Both may be
- * attempted repeatedly and concurrently. Observers are called before the first attempt, and notified when all attempts
- * have ended with the replica still leader.
+ * Coordinates a handover, that is, a leader transfer or a merge, so that the store's observers can prepare for it. Both
+ * operations may be attempted repeatedly and concurrently. Observers are called before the first attempt. They are
+ * notified of an abort when all attempts have ended and the replica is still the leader.
  */
 export class Handover {
   readonly #replica: HandoverContext
@@ -35,7 +35,7 @@ export class Handover {
     this.#deps = deps
   }
 
-  /** True from the first attempt until the observers are notified of the end. */
+  /** True from the first attempt until the handover is aborted or the replica's role changes. */
   get isActive(): boolean {
     return this.#active !== undefined
   }
@@ -72,7 +72,10 @@ export class Handover {
     return stopped ?? new NotLeaderError(regionId, leader)
   }
 
-  /** Polls for the end of the handover, because Raft aborts a leader transfer without notification. */
+  /**
+   * Checks whether the handover was aborted. This needs polling, because Raft aborts a leader transfer without
+   * notification.
+   */
   onTick(): void {
     if (this.#active === undefined || this.isRunning) return
     const { isLeader, merging, node } = this.#replica

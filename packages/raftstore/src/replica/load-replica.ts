@@ -32,7 +32,7 @@ export interface LoadedReplica {
   readonly merging?: MergeState | undefined
   /** See `Replica.restoredEpoch`. */
   readonly restoredEpoch?: RegionEpoch | undefined
-  /** True when the snapshot at `progress.applied` was corrupt, so that the replica has no data. */
+  /** True if the snapshot at `progress.applied` was corrupt. The replica has no data and needs a new snapshot. */
   readonly needsSnapshot?: boolean
   readonly hardState: HardState
   /** All entries of the log. */
@@ -118,15 +118,17 @@ export function uninitializedReplica(id: RegionId, hardState: HardState): Loaded
 }
 
 /**
- * The state of a replica created by a split. `voted` is the hard state of an uninitialized predecessor, which may have
- * voted.
+ * The state of a replica created by a split. `previousHardState` comes from the uninitialized replica that it replaces,
+ * which may have voted.
  */
 export function replicaFromSplit(region: Region, voted: HardState | undefined): LoadedReplica {
   const hardState = hardStateAt(initialPosition, voted)
   return { region, progress: { applied: initialPosition, truncated: initialPosition }, hardState, entries: [] }
 }
 
-/** @throws StateRecordError */
+/**
+ * Decodes the hard state from a Raft state record. Returns a zero state if there is no record. @throws StateRecordError
+ */
 export function hardStateOf(record: Uint8Array | undefined): HardState {
   return record === undefined ? { term: 0, vote: 0, commit: 0 } : decodeRaftState(record).hardState
 }
@@ -137,8 +139,9 @@ function hardStateAt({ index: commit, term }: LogPosition, voted: HardState | un
 }
 
 /**
- * The peer of a replica that had applied its own removal when the store stopped, and had not written its tombstone yet.
- * @throws StateRecordError when the log has no such removal
+ * Recovers this store's peer from the log. Used if the store stopped after the replica had applied its own removal but
+ * before it wrote the tombstone.
+ * @throws StateRecordError if the log contains no removal of this store's peer
  */
 export function removedPeerOf({ region, entries }: LoadedReplica, storeId: StoreId): Peer {
   for (const entry of entries.toReversed()) {

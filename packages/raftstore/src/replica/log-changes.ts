@@ -4,7 +4,8 @@ import { encodeEntry } from '@stratakv/raft/wire'
 import { encodeRaftState, raftStateKey } from '../state-records.ts'
 
 /**
- * The log engine changes that persist a Ready. `current` and `lastIndex` are the hard state and last index after them.
+ * Returns the log engine changes that persist a Ready. `current` and `lastIndex` are the hard state and last index that
+ * result from the Ready.
  */
 export function logChangesOf(
   regionId: RegionId,

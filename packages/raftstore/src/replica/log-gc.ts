@@ -4,14 +4,16 @@ import type { ReplicaLog } from './replica-log.ts'
 import type { ReplicaMembers } from './replica-members.ts'
 
 export interface LogGcOptions {
-  /** `raftstore.raft-log-gc-threshold`: a leader does not propose to compact fewer entries than this. */
+  /**
+   * `raftstore.raft-log-gc-threshold`: minimum number of compactable entries for the leader to propose a CompactLog.
+   */
   readonly threshold: number
   /**
-   * `raftstore.raft-log-gc-count-limit`: half of a longer log is compacted even if a follower lacks it. That follower
-   * then needs a snapshot.
+   * `raftstore.raft-log-gc-count-limit`: if the log has more entries than this, half of it is compacted even if a
+   * follower still lacks those entries. That follower then needs a snapshot.
    */
   readonly maxCount: number
-  /** `raftstore.raft-log-gc-size-limit`: the same limit in bytes. Only entries in memory count. */
+  /** `raftstore.raft-log-gc-size-limit`: like `maxCount`, but in bytes. Only entries in the entry cache are counted. */
   readonly maxBytes: number
   /**
    * `raftstore.raft-log-reserve-max-ticks`: after this many rounds below `threshold` the entries are compacted anyway.
@@ -26,14 +28,14 @@ export interface LogGcState {
   /** Every member has the log up to this index. */
   readonly replicated: LogIndex
   readonly cachedBytes: number
-  /** GC rounds since the last compaction, or since there was last nothing to compact. */
+  /** Number of consecutive GC rounds that skipped compaction because of `threshold`. */
   readonly reservedRounds: number
 }
 
 /**
- * The index up to which a leader should compact its log; `undefined` to skip this round. Entries that all peers have
- * are compacted. So is half of an oversized log, so that a down follower cannot make it grow without bound. (TiKV
- * components/raftstore/src/store/fsm/peer.rs, on_raft_gc_log_tick.)
+ * Returns the index up to which a leader should compact its log, or `undefined` to skip this round. Normally only
+ * entries that all peers have are compacted. An oversized log is cut in half regardless, so that a down follower cannot
+ * make it grow without bound. (TiKV components/raftstore/src/store/fsm/peer.rs, on_raft_gc_log_tick.)
  */
 function logGcIndex(state: LogGcState, options: LogGcOptions): LogIndex | undefined {
   const { firstIndex, lastIndex, applied, replicated } = state
@@ -61,7 +63,9 @@ function evictableIndex(applied: LogIndex, members: Iterable<Member>): LogIndex 
   return index
 }
 
-/** Above this many cached entries, applied ones are evicted immediately instead of in the next GC round. */
+/**
+ * Entry cache size, in entries, above which applied entries are evicted immediately instead of in the next GC round.
+ */
 const maxCachedCount = 128
 
 /** The live replica state that log GC reads. */
@@ -102,7 +106,8 @@ export class RaftLogGc {
   }
 
   /**
-   * Leader only: runs one GC round. Returns the last entry to compact, or `undefined` if a command is not worthwhile.
+   * Leader only: runs one GC round. Returns the last index to compact, or `undefined` if there is too little to justify
+   * a CompactLog.
    */
   nextCompactIndex(options: LogGcOptions): LogIndex | undefined {
     const { log, progress, members } = this.#replica

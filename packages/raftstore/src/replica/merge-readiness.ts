@@ -8,7 +8,7 @@ import type { Replica } from './replica.ts'
 import type { ReplicaLog } from './replica-log.ts'
 
 export interface MergeLimits {
-  /** `raftstore.merge-max-log-gap`: how many entries a replica of the source may lack. */
+  /** `raftstore.merge-max-log-gap`: maximum number of entries by which a replica of the source may lag. */
   readonly maxLogGap: number
   /** `raftstore.raft-entry-max-size`: the entries that some replicas lack have to fit into one CommitMerge entry. */
   readonly maxEntryBytes: number
@@ -17,21 +17,21 @@ export interface MergeLimits {
 export interface MergeContext {
   readonly region: Region
   readonly target: Region
-  /** The leader's progress of the other peers. */
+  /** The replication progress of the other peers, as tracked by the leader. */
   readonly members: readonly Pick<Readonly<Progress>, 'match' | 'committed' | 'state'>[]
   readonly committed: LogIndex
   readonly lastIndex: LogIndex
   /** The leader's own log is durable up to this index. */
   readonly persisted: LogIndex
-  /** No snapshot that may still be in flight has a greater index. */
+  /** Upper bound on the index of any snapshot that may still be in flight. */
   readonly sentSnapshotIndex: LogIndex
   readonly log: Pick<ReplicaLog, 'entries' | 'firstIndex'>
 }
 
 /**
- * The first index that some source replica may lack. No replica may lack many entries, or any admin command that
- * changes the region, since that would have to be applied during the merge. (TiKV
- * components/raftstore/src/store/peer.rs, pre_propose_prepare_merge.)
+ * Checks that the source region can be merged, and returns the first index that one of its replicas may lack. No
+ * replica may lag by many entries, or lack an admin command that changes the region, because that command would have to
+ * be applied during the merge. (TiKV components/raftstore/src/store/peer.rs, pre_propose_prepare_merge.)
  * @throws MergeError
  */
 function mergeMinIndex(context: MergeContext, limits: MergeLimits): LogIndex {
@@ -45,7 +45,7 @@ function mergeMinIndex(context: MergeContext, limits: MergeLimits): LogIndex {
   const matched = Math.min(persisted, ...members.map(({ match }) => match))
   const allCommitted = Math.min(committed, ...members.map((member) => member.committed))
   if (matched === 0 || members.some(({ state }) => state === 'snapshot')) reject('a replica is waiting for a snapshot')
-  // Such a snapshot could replace the source's data and log while the merge is being committed.
+  // An in-flight snapshot could replace the source's data and log while the merge is being committed.
   if (matched < context.sentSnapshotIndex) reject('a snapshot may be in flight')
   if (Math.min(allCommitted, matched) + 1 < log.firstIndex()) reject('a replica needs entries that have been compacted')
   if (lastIndex - matched > limits.maxLogGap) reject('the log gap of a replica is too large')
@@ -72,7 +72,7 @@ export function entriesAfter(log: Pick<ReplicaLog, 'entries'>, from: LogIndex, t
   return entries
 }
 
-/** Commands that do not change the region itself. */
+/** Commands that do not change the region's metadata. */
 const nonMutatingTypes: ReadonlySet<CommandBody['type']> = new Set(['write', 'compute-hash', 'verify-hash'])
 
 function changesRegion({ type, data }: Entry): boolean {

@@ -13,8 +13,8 @@ export interface SenderContext {
 }
 
 /**
- * Wraps a Raft message with its region and sender. The first messages of a candidate or leader also carry the region's
- * range, because the receiver may have to create a replica from it.
+ * Wraps a Raft message with its region and sender. Initial messages (votes, pre-votes and the first heartbeat; TiKV's
+ * `is_initial_msg`) also carry the region's range, because the receiver may have to create a replica.
  */
 export function toPeerMessage(
   message: Message,

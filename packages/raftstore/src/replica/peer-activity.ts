@@ -1,6 +1,6 @@
 import type { DownPeer, Instant, Peer, PeerId } from '@stratakv/core'
 
-/** The peers that have sent messages to a replica, and when. */
+/** Tracks which peers have sent messages to a replica, and when. */
 export class PeerActivity {
   readonly #peers = new Map<PeerId, Peer>()
   readonly #lastSeenAt = new Map<PeerId, Instant>()
@@ -16,7 +16,7 @@ export class PeerActivity {
     return [...this.#peers.values()]
   }
 
-  /** The peer as its last message describes it. */
+  /** Returns the peer's metadata from its last message. */
   peer(id: PeerId): Peer | undefined {
     return this.#peers.get(id)
   }
@@ -31,12 +31,14 @@ export class PeerActivity {
     this.#since.delete(id)
   }
 
-  /** Since when the peer has been continuously reachable; Infinity if it is unreachable now. */
+  /** The time since which the peer has been continuously reachable; Infinity if it is unreachable now. */
   since(id: PeerId): Instant {
     return this.#since.get(id) ?? Number.POSITIVE_INFINITY
   }
 
-  /** The `peers` that have sent nothing for `downMs`. Time before `since` does not count. */
+  /**
+   * Returns the `peers` that have sent no message for `downMs`. Inactivity is measured from `since` at the earliest.
+   */
   downPeers(peers: readonly Peer[], now: Instant, since: Instant, downMs: number): DownPeer[] {
     return peers.flatMap((peer) => {
       const silentMs = now - Math.max(this.#lastSeenAt.get(peer.id) ?? 0, since)

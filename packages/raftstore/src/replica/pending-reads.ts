@@ -24,7 +24,7 @@ export class PendingReads {
   #waiting: PendingRead[] = []
   /** Reads that wait for an index to be applied, by ascending index. */
   #awaitingApply: { readonly index: LogIndex; readonly reads: readonly PendingRead[] }[] = []
-  /** The next `retryOverdue` retries requests with a smaller id. */
+  /** The next call of `retryUnacknowledged` retries the requests whose id is below this value. */
   #overdueBelow = 0
 
   constructor(random: Random) {
@@ -58,8 +58,8 @@ export class PendingReads {
   }
 
   /**
-   * Handles a ReadIndex response. Reads rejected by the leader's store fail with the error from `errorOf`. Returns when
-   * the first read of the request arrived.
+   * Handles a ReadIndex response. Reads rejected by the leader's store fail with the error from `toError`. Returns the
+   * arrival time of the first read in the request.
    */
   onResponse(context: Uint8Array, index: LogIndex, errorOf: (rejection: Uint8Array) => Error): Instant | undefined {
     const onResponse = decodeReadIndexResult(context)
@@ -105,8 +105,8 @@ export class PendingReads {
   }
 
   /**
-   * Moves reads without a response since the last call into the next request. The request or its response may have been
-   * lost.
+   * Requeues the reads whose request was already in flight at the previous call, because the request or its response
+   * may have been lost.
    */
   retryOverdue(): void {
     this.#retryBelow(this.#overdueBelow)

@@ -8,23 +8,27 @@ export interface Proposal extends LogPosition {
   /** The decoded command of a plain write, which saves decoding the entry when it is applied locally. */
   readonly command: RegionCommand | undefined
   readonly onStage: ((stage: WriteStage) => void) | undefined
-  /** Only the first call counts. */
+  /** Completes the proposal. Calls after the first are ignored. */
   readonly settle: (error?: Error) => void
 }
 
 /**
- * The commands that a replica proposed as leader. Each stays until it is applied, or provably never will be.
+ * The proposal queue: commands that a replica proposed as leader. A proposal stays queued until it is applied or is
+ * proven stale.
  *
- * A deposed leader settles none of them, because losing leadership proves nothing. Neither does a new leader truncating
- * this replica's log: another replica may still have the entry, win the next election and commit it. The proof is
- * another committed entry, either at the same index or with a later term at a lower index. All logs agree on committed
- * entries and terms never decrease along a log, so the older entry can no longer be committed. Its writer gets a
- * StaleCommandError.
+ * Losing leadership does not make a proposal stale. Neither does a new leader truncating this replica's log, because
+ * another replica may still have the entry, win the next election and commit it. A proposal is stale only when a
+ * different entry is committed at the same index, or an entry with a later term is committed at a lower index. All logs
+ * agree on committed entries and terms never decrease along a log, so the proposal can then never be committed. It
+ * fails with a StaleCommandError.
  */
 export class Proposals {
   /** Ordered by index, and therefore by term as well. */
   #pending: Proposal[] = []
-  /** Proposals of earlier terms whose index has a newer proposal, because this replica was elected again. Almost always empty. */
+  /**
+   * Proposals from earlier terms whose index was reused by a newer proposal after this replica was re-elected. Almost
+   * always empty.
+   */
   #displaced: Proposal[] = []
   #committedCount = 0
 
@@ -41,7 +45,7 @@ export class Proposals {
 
   /**
    * Must be called when entries up to this position are committed. Calls `onCommitted` with the proposal time of each
-   * of them that is from this term, and returns the latest such time.
+   * newly committed proposal of that term, and returns the latest of those times.
    */
   committed({ index, term }: LogPosition, onCommitted?: (proposedAt: Instant) => void): Instant | undefined {
     let newest: Instant | undefined
@@ -67,9 +71,9 @@ export class Proposals {
   }
 
   /**
-   * Returns the proposal of the entry applied at this position, if it was proposed locally, and settles the proposals
-   * that the entry proves lost. Must be called for every entry in index order, except those covered by
-   * {@link restored}.
+   * Returns the proposal of the entry applied at this position, if it was proposed locally, and fails the proposals
+   * that the entry proves stale. Must be called for every entry in index order, except those covered by
+   * {@link onSnapshotApplied}.
    */
   takeApplied(position: LogPosition): Proposal | undefined {
     const displaced = this.#displaced.length === 0 ? undefined : this.#takeDisplaced(position)
@@ -95,8 +99,8 @@ export class Proposals {
   }
 
   /**
-   * Handles a snapshot that replaces all entries up to this position. A proposal that it may or may not include is
-   * settled with `unknown`.
+   * Handles a snapshot that replaces all entries up to this position. Proposals that the snapshot may or may not
+   * include fail with `outcomeUnknown`.
    */
   restored(position: LogPosition, unknown: Error): void {
     const isStillOpen = (proposal: Proposal): boolean => {
@@ -110,7 +114,7 @@ export class Proposals {
     this.#committedCount = 0
   }
 
-  /** Settles all proposals with `unknown`. Called when the replica stops and will never learn their outcome. */
+  /** Fails all proposals with `outcomeUnknown`. Called when the replica stops and will never learn their outcome. */
   failAll(unknown: Error): void {
     const open = [...this.#displaced, ...this.#pending]
     this.#pending = []

@@ -1,8 +1,8 @@
-/** Waits up to this long fall into the first bucket. */
+/** Upper bound of the first bucket. */
 const firstBucketMs = 0.1
 /** Ratio between consecutive bucket bounds, and thus the maximum factor by which a percentile is overestimated. */
 const growth = 1.2
-/** The last bound is about two minutes. Longer waits fall into the last bucket. */
+/** Number of buckets. The last bound is about two minutes, and longer waits are counted in the last bucket. */
 const bucketCount = 78
 
 /** A histogram of the time from proposal to commit, over all writes of a store. */
@@ -16,7 +16,7 @@ export class ProposeWaitHistogram {
     this.#count++
   }
 
-  /** The 99th percentile of the waits since the last call, in ms; `undefined` when there were none. */
+  /** Returns the 99th percentile in ms and resets the histogram. Returns `undefined` if the histogram is empty. */
   take(): number | undefined {
     if (this.#count === 0) return undefined
     let remaining = Math.ceil(this.#count * 0.99)

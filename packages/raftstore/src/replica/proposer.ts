@@ -65,7 +65,7 @@ function* batchCommands(waiting: readonly WaitingCommand[], maxBytes: number): I
   if (batch.data.length > 0) yield batch
 }
 
-/** Flags that travel with an entry. (TiKV components/raftstore/src/store/peer.rs, ProposalContext.) */
+/** Flags stored in an entry's context field. (TiKV components/raftstore/src/store/peer.rs, ProposalContext.) */
 const contexts: Partial<Record<CommandBody['type'], Uint8Array>> = {
   split: Uint8Array.of(2),
   'prepare-merge': Uint8Array.of(4),
@@ -73,8 +73,8 @@ const contexts: Partial<Record<CommandBody['type'], Uint8Array>> = {
 }
 
 /**
- * Followers may learn that these are committed with the next append or heartbeat. All other commands change the region,
- * which clients and other regions wait for.
+ * Command types whose commit is not broadcast immediately; followers learn of it from the next append or heartbeat. All
+ * other commands change the region, and clients and other regions wait for those changes.
  */
 const lazyCommitTypes: ReadonlySet<CommandBody['type']> = new Set([
   'write',
@@ -100,12 +100,12 @@ export interface ProposerDeps {
   readonly regionId: RegionId
   /** Shared by all replicas of the store. */
   readonly waits: ProposeWaitHistogram
-  /** The reason the region cannot accept the command now; `undefined` if it can. */
+  /** Returns an error if the region cannot accept the command now, otherwise `undefined`. */
   readonly rejectionOf: (command: RegionCommand) => Error | undefined
 }
 
 export interface ProposerOptions {
-  /** Size limit of the entries in one message, and so of the writes that are proposed together. */
+  /** Maximum total size of the entries in one message. It also limits the size of a write batch. */
   readonly maxMessageBytes: number
 }
 
@@ -148,15 +148,18 @@ export class Proposer {
     return this.#ackedIndex
   }
 
-  /** Adds a command. A write waits for `flush`. An admin command is proposed immediately, after the waiting writes. */
+  /**
+   * Queues a command. A write is proposed by the next `flush`. An admin command is proposed immediately, after the
+   * queued writes.
+   */
   add(waiting: WaitingCommand): void {
     this.#waiting.push(waiting)
     if (waiting.command.body.type !== 'write') this.flush()
   }
 
   /**
-   * Proposes the waiting commands. An exception stops the store, which then rejects the commands that Raft has not
-   * seen.
+   * Proposes the queued commands. If this throws, the store stops and rejects the commands that were not passed to
+   * Raft.
    */
   flush(): void {
     if (this.#waiting.length === 0) return
@@ -228,8 +231,8 @@ export class Proposer {
   }
 
   /**
-   * Stops proposing. Commands that Raft has not seen fail with `rejection`. The outcome of the others is unknown, since
-   * they may still be committed.
+   * Stops proposing. Queued commands fail with `rejection`. Commands already passed to Raft fail with an unknown
+   * outcome, since they may still be committed.
    */
   stop(rejection: Error, reason: UnknownOutcomeReason): void {
     this.#proposals.failAll(this.#unknown(reason, rejection))
@@ -244,7 +247,7 @@ export class Proposer {
     const { node, clock, regionId, rejectionOf } = this.#deps
     const { lastIndex: before, term } = node
     const proposedAt = clock.now()
-    // A batch is rejected as a whole or not at all.
+    // The check of the first command decides for the whole batch.
     let rejection = rejectionOf(batch.waiting[0]!.command)
     // Raft drops proposals during a leader transfer, and the next leader is not known yet.
     if (rejection === undefined && !this.#tryPropose(batch)) rejection = new NotLeaderError(regionId, undefined)

@@ -33,7 +33,7 @@ export class ReadyCollector {
   #applyingIndex: LogIndex
   #isRestoring = false
   #hasWrittenPeerId = false
-  /** Leader only: no snapshot that may still be in flight has a greater index. */
+  /** Leader only: upper bound on the index of any snapshot that may still be in flight. */
   sentSnapshotIndex: LogIndex = 0
 
   /** `applied` is the replica's applied index when it was opened. */
@@ -59,17 +59,17 @@ export class ReadyCollector {
   }
 
   /**
-   * Returns the next Ready, or `undefined` if there is none. `isIdle` reports whether all earlier ones are durable and
-   * applied.
+   * Returns the next Ready, or `undefined` if there is none. `isIdle` reports whether all earlier Readies are persisted
+   * and applied.
    */
   collect(isIdle: () => boolean): ReplicaReady | undefined {
     const { node, log } = this.#replica
     if (!node.hasReady) return undefined
-    // A snapshot replaces everything, so no other Ready of this replica may be in flight.
+    // A snapshot replaces the replica's log and data, so no other Ready of this replica may be in flight.
     if (this.#isRestoring || (node.pendingSnapshot !== undefined && !isIdle())) return undefined
     const { reads, onRole } = this.#deps
     const ready = node.ready()
-    // Earlier leaders may have sent a snapshot of any entry that this one has inherited.
+    // Earlier leaders may have sent a snapshot at any index in the new leader's log.
     if (ready.softState?.role === 'leader') this.sentSnapshotIndex = log.lastIndex()
     if (ready.softState !== undefined) onRole(ready.softState.role)
     for (const { index, context } of ready.readStates) reads.onReadIndex(context, index)
@@ -86,7 +86,8 @@ export class ReadyCollector {
     }
     const { regionId, meta, hardState } = this.#replica
     const changes = logChangesOf(regionId, ready, hardState, log.lastIndex())
-    // Written even if the hard state is unchanged: an uninitialized peer can repeat a vote that it inherited from an older peer.
+    // Persist the peer id even if the hard state is unchanged, because an uninitialized peer can repeat a vote that it
+    // inherited from an older peer.
     if (log.lastIndex() === 0 && hardState.term > 0 && !this.#hasWrittenPeerId) {
       this.#hasWrittenPeerId = true
       changes.push({ type: 'put', regionId, key: peerIdKey, value: encodePeerId(meta.id) })
@@ -101,7 +102,7 @@ export class ReadyCollector {
     }
   }
 
-  /** See `Replica.track`. */
+  /** See `Replica.trackReady`. */
   track(number: number, onPersisted: () => void): void {
     this.#unpersisted.add(number, onPersisted)
   }

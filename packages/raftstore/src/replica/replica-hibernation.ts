@@ -46,21 +46,25 @@ export function canFollowerHibernate(context: FollowerIdleState): boolean {
 }
 
 /**
- * The hibernation state machine of a replica. A hibernating replica ignores ticks: it sends nothing and starts no
- * election. Requests and messages wake it up.
+ * The hibernation state machine of a replica. A hibernating replica ignores ticks, so it sends no messages and starts
+ * no election. Requests and messages wake it up.
  *
  * Ignoring ticks is safe, because it only delays a follower's vote or a leader's step-down. A follower that is woken by
- * anything but its leader catches up on the ticks that it ignored. Reads do not depend on ticks but on the lease, which
- * follows the clock and expires during hibernation. A later read needs ReadIndex, which wakes up the other peers.
+ * anything but its leader catches up on the ticks that it ignored. Reads depend on the lease, not on ticks. The lease
+ * is based on the clock and expires during hibernation, so a later read needs ReadIndex, which wakes up the other
+ * peers.
  */
 export class HibernateState {
   readonly #options: HibernationOptions
-  /** A leader sends hibernate requests after this many idle ticks, which is one election timeout. */
+  /** Number of idle ticks after which a leader sends hibernate requests. Equal to one election timeout. */
   readonly #minIdleTicks: number
   #idleTicks = 0
   #hibernatedTicks = 0
   #isHibernating = false
-  /** True from when a leader sends hibernate requests until it sends anything else, which wakes up the receivers. */
+  /**
+   * True while a leader's hibernate request is pending. Any other message from the leader cancels the request, because
+   * it wakes up the receivers.
+   */
   #isRequesting = false
   readonly #agreed = new Set<PeerId>()
 
@@ -88,8 +92,8 @@ export class HibernateState {
   }
 
   /**
-   * Counts a tick of an active leader. Returns true if it should send hibernate requests. It does not while it is
-   * sending other messages, which could arrive after the request and wake up the receiver.
+   * Counts a tick of an awake leader. Returns true if the leader should send hibernate requests. Returns false while
+   * `isSending`, because other messages could arrive after the request and wake up the receiver.
    */
   tickIdle(isSending: boolean, canRequest: () => boolean): boolean {
     if (!this.#options.isEnabled) return false
@@ -108,7 +112,10 @@ export class HibernateState {
     this.#isRequesting = false
   }
 
-  /** Records that a peer has agreed to hibernate. Returns true if all `others` have, and none was woken up since. */
+  /**
+   * Records that a peer has agreed to hibernate. Returns true if all `others` have agreed and the request is still
+   * pending.
+   */
   onHibernateResponse(member: PeerId, others: readonly PeerId[]): boolean {
     if (!this.#isRequesting) return false
     this.#agreed.add(member)
@@ -175,7 +182,10 @@ export class ReplicaHibernation {
     return this.#hibernation.isHibernating
   }
 
-  /** When a leader last woke up. Peers are not counted as down for the time before that. */
+  /**
+   * The time at which the replica last woke up. A leader measures the inactivity of its peers from this time at the
+   * earliest.
+   */
   get wokenAt(): Instant {
     return this.#wokenAt
   }
@@ -209,7 +219,7 @@ export class ReplicaHibernation {
 
   /**
    * Leader only: sends the peer a heartbeat now. The response shows that the peer is alive, and lets the leader send
-   * what it lacks.
+   * the missing entries.
    */
   wakeUpPeer(id: PeerId): void {
     if (this.isHibernating) {
@@ -253,7 +263,8 @@ export class ReplicaHibernation {
     this.#wokenAt = this.#clock.now()
     if (isLeader) node.ping()
     else {
-      // Otherwise a region whose leader is gone would wait for a whole election timeout from now on.
+      // Catch up on ignored ticks. Otherwise a region that has lost its leader would wait another full election
+      // timeout.
       node.addMissedTicks(this.#hibernation.hibernatedTicks)
       if (leader !== undefined) this.#deps.send(extraMessage(this.#replica, leader, 'wake-up'))
     }

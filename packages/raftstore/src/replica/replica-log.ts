@@ -14,14 +14,14 @@ import type { LogPosition } from '../region-state.ts'
 
 /** The terms of a log's entries, run-length encoded. */
 export class TermRuns {
-  /** Ascending. The first run also covers the entry before the first one of the log. */
+  /** Runs by ascending start index. The first run also covers the last truncated entry. */
   #runs: { readonly from: LogIndex; readonly term: Term }[]
 
   constructor(index: LogIndex, term: Term) {
     this.#runs = [{ from: index, term }]
   }
 
-  /** The term of an entry of the log, or of the entry before the first one. */
+  /** Returns the term of a log entry, or of the last truncated entry. */
   at(index: LogIndex): Term {
     const runs = this.#runs
     assert(index >= runs[0]!.from, 'the term of a compacted entry is never requested')
@@ -29,13 +29,13 @@ export class TermRuns {
     for (let at = runs.length - 1; ; at--) if (runs[at]!.from <= index) return runs[at]!.term
   }
 
-  /** The entry at `index` has this term, and so have all later ones until the next call. */
+  /** Sets the term of the entries from `index` onward. */
   set(index: LogIndex, term: Term): void {
     while (this.#runs.length > 0 && this.#runs.at(-1)!.from >= index) this.#runs.pop()
     if (this.#runs.at(-1)?.term !== term) this.#runs.push({ from: index, term })
   }
 
-  /** Drops the entries up to and including `index`, but not the term of that entry. */
+  /** Drops the entries up to and including `index`, but keeps the term of the entry at `index`. */
   compactTo(index: LogIndex): void {
     const term = this.at(index)
     const later = this.#runs.filter(({ from }) => from > index)
@@ -65,8 +65,8 @@ export interface ReplicaLogDeps {
 }
 
 /**
- * The Raft storage of a replica (TiKV's `PeerStorage`). The newest entries are cached until they are applied and no
- * follower needs them soon. Older entries are read from the log engine; if that read is asynchronous, Raft gets a
+ * The Raft storage of a replica (TiKV's `PeerStorage`). The newest entries are cached until they are applied and every
+ * active follower has them. Older entries are read from the log engine; if that read is asynchronous, Raft gets a
  * RaftUnavailableError and retries later. All terms are kept in memory.
  */
 export class ReplicaLog implements RaftStorage {

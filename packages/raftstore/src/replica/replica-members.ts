@@ -25,7 +25,7 @@ export class ReplicaMembers {
   readonly #replica: MembersContext
   readonly #deps: ReplicaMembersDeps
   readonly #recordMessage = new PeerActivity()
-  /** See `watch`. */
+  /** The peers passed to `watchUnhealthy`. */
   #unhealthy = none
   #onRecovered = () => {}
 
@@ -35,7 +35,8 @@ export class ReplicaMembers {
   }
 
   /**
-   * Looks up a member of the region, or a peer that has sent a message. An uninitialized replica knows only the latter.
+   * Looks up a member of the region, or a peer that has sent a message. An uninitialized replica has no member list, so
+   * it knows only the senders.
    */
   byId(id: PeerId): Peer | undefined {
     return this.#replica.region.peers.find((peer) => peer.id === id) ?? this.#recordMessage.peer(id)
@@ -91,13 +92,13 @@ export class ReplicaMembers {
     return leader !== undefined && this.#deps.clock.now() - this.#recordMessage.lastSeen(leader.id) <= maxSilenceMs
   }
 
-  /** Since when a peer has been continuously reachable from this replica. */
+  /** The time since which a peer has been continuously reachable from this replica. */
   reachableSince(id: PeerId): Instant {
     return this.#recordMessage.since(id)
   }
 
   /**
-   * Sends a wake-up message to every other peer. A leader responds with what this replica lacks. A store that knows
+   * Sends a wake-up message to every other peer. The leader responds by sending the missing entries. A store that knows
    * that the region or this peer was removed responds with a tombstone message.
    */
   wakeUpAll(): void {
@@ -107,8 +108,8 @@ export class ReplicaMembers {
   }
 
   /**
-   * Notifies the leader that this replica is back. After a restart the leader is unknown, but it is most likely the
-   * peer that this replica voted for.
+   * Notifies the leader that this replica has restarted. The leader is unknown after a restart, but it is most likely
+   * the peer that this replica voted for.
    */
   wakeUpLeader(): void {
     const elected = this.others.find(({ id }) => id === this.#replica.node.status.vote)
@@ -116,7 +117,9 @@ export class ReplicaMembers {
     else this.#deps.send(extraMessage(this.#replica, elected, 'wake-up'))
   }
 
-  /** Leader only: the peers that have sent nothing for `downMs`. Time before `since` does not count. */
+  /**
+   * Leader only: the peers that have sent no message for `downMs`. Inactivity is measured from `since` at the earliest.
+   */
   down(downMs: number, since: Instant): DownPeer[] {
     // The peers of a hibernating region are expected to send nothing.
     if (this.#replica.isHibernating) return []

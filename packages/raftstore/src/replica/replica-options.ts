@@ -32,13 +32,13 @@ export interface ReplicaDeps {
   readonly onHandoverAborted: () => void
   /** Checks transactional follower reads. Returns `undefined` during startup, and on a store without transactions. */
   readonly readGuard: () => ReplicaReadGuard | undefined
-  /** Returns a Raft snapshot of this replica at index `atLeast` or later; `undefined` while it is being generated. */
+  /** Returns a Raft snapshot of this replica at `minIndex` or later; `undefined` while it is being generated. */
   readonly requestSnapshot: (atLeast: LogIndex) => Snapshot | undefined
 }
 
 /** A replica's Ready: what the store must persist, send and apply for it in one poll round. */
 export interface ReplicaReady {
-  /** To be written to the log engine. When they are durable, the store calls `Replica.durable`. */
+  /** To be written to the log engine. When they are durable, the store calls `Replica.markDurable`. */
   readonly changes: readonly RaftLogChange[]
   /** To be sent immediately. */
   readonly messages: readonly PeerMessage[]
@@ -46,8 +46,8 @@ export interface ReplicaReady {
   readonly persistedMessages: readonly PeerMessage[]
   readonly committedEntries: readonly Entry[]
   /**
-   * Replaces the replica's data and log. When the snapshot is applied and durable, the store calls `Replica.restored`, and only then
-   * writes `changes`.
+   * Replaces the replica's data and log. When the snapshot is applied and durable, the store calls
+   * `Replica.onSnapshotApplied`, and only then writes `changes`.
    */
   readonly snapshot: Snapshot | undefined
   /** The Ready number. It increases by one with each Ready of the replica. */
@@ -76,7 +76,7 @@ export interface ReplicaOptions {
   readonly maxMessageBytes: number
   /** `raftstore.raft-max-inflight-msgs`. */
   readonly maxInflightCount: number
-  /** Size limit of a region's committed entries that are being applied. */
+  /** Maximum total size of a region's committed entries that may be in the apply loop at one time. */
   readonly maxApplyingBytes: number
   readonly hibernation: HibernationOptions
 }

@@ -22,7 +22,10 @@ type ReadDeps = Pick<ReplicaDeps, 'clock' | 'random' | 'onWork' | 'onReaderWaits
 /** The live replica state that reads depend on. */
 export interface ReadContext extends SenderContext {
   readonly isLeader: boolean
-  /** `undefined` unless the replica is the leader, as last reported to `onRoleChange`. */
+  /**
+   * The term in which the replica is the leader, as last reported to `onRoleChange`; `undefined` if it is not the
+   * leader.
+   */
   readonly leadingTerm: Term | undefined
   readonly isCaughtUp: boolean
   readonly leader: Peer | undefined
@@ -52,7 +55,7 @@ export class ReplicaReads {
   readonly #maxFollowerWaitMs: number
   readonly #pending: PendingReads
   #ticks = 0
-  /** Until when followers may serve reads with a read index from this leader. */
+  /** The time until which followers may serve reads with a read index from this leader. */
   #followersReadUntil: Instant = Number.NEGATIVE_INFINITY
 
   constructor(
@@ -77,8 +80,8 @@ export class ReplicaReads {
   }
 
   /**
-   * Resolves when every write acknowledged before this call is in the engine; returns `undefined` if that is already
-   * so. Rejects with a NotLeaderError if this replica is not the leader, or steps down during the wait.
+   * Resolves when every write acknowledged before this call is in the engine. Returns `undefined` if there is no need
+   * to wait. Rejects with a NotLeaderError if this replica is not the leader, or steps down during the wait.
    */
   readable(): Promise<void> | undefined {
     const now = this.#deps.clock.now()
@@ -88,13 +91,14 @@ export class ReplicaReads {
     }
     // Renews the lease before it expires, so that later reads need not wait.
     if (this.#lease.needsRenewal(now)) this.#requestLeaseRenewal()
-    // A follower may have applied more than this store and served it. Later reads must not see an older state.
+    // A follower may have applied entries that this leader has not, and served reads from them. Later reads must not
+    // see an older state.
     const exposedIndex = now < this.#followersReadUntil ? this.#replica.node.status.committed : 0
     return this.#awaitApplied(Math.max(this.#proposer.ackedIndex, exposedIndex))
   }
 
   /**
-   * Like `readable`, but also works on a follower. `read` describes a transactional read, which the leader's store
+   * Like `waitReadable`, but also works on a follower. `read` describes a transactional read, which the leader's store
    * checks. Also rejects with a ReadIndexNotReadyError if the leader does not respond in time, or with an error from
    * the `ReplicaReadGuard`.
    */
@@ -103,11 +107,11 @@ export class ReplicaReads {
   }
 
   /**
-   * True if this leader may serve a lease read. Three things must hold:
-   * - It has applied an entry of its own term, and with it everything that was committed under earlier leaders.
-   * - Its {@link Lease} is valid: no other replica can have been elected.
-   * - No merge of this region is committed that is not applied here. After such a merge, the target may serve the
-   *   region's keys.
+   * True if this leader may serve a lease read. Three conditions must hold:
+   * - It has applied an entry of its own term, and therefore everything that was committed under earlier leaders.
+   * - Its {@link Lease} is valid, so no other replica can have been elected.
+   * - The region has no PrepareMerge that is committed but not yet applied locally. Once it is committed, the merge
+   *   target may serve the region's keys.
    */
   canReadLocally(now: Instant): boolean {
     return this.isUpToDateLeader && this.#lease.isValid(this.#replica.term, now)
@@ -186,7 +190,8 @@ export class ReplicaReads {
     const guard = this.#deps.readGuard()
     // The follower will retry. A store has no guard yet during startup.
     if (request === undefined || (request.reads.length > 0 && guard === undefined)) return undefined
-    // The read index is taken after the check, so it covers every write whose lock the check no longer saw.
+    // The read index is taken after the memory lock check, so it covers every write whose lock was released before the
+    // check.
     const rejected = request.reads.flatMap((read, position): RejectedRead[] => {
       const rejection = guard?.check(read)
       return rejection === undefined ? [] : [{ position, rejection }]
@@ -223,8 +228,8 @@ export class ReplicaReads {
   }
 
   /**
-   * Must be called when the leader or the role changes. All reads are resent to the new leader, so that it knows of
-   * them: see `readable`.
+   * Must be called when the leader or the role changes. All pending reads are resent, because the new leader must know
+   * that followers are serving reads; see `waitReadable`.
    */
   onLeaderChange(): void {
     if (this.#pending.isEmpty) return
@@ -244,8 +249,8 @@ export class ReplicaReads {
   }
 
   /**
-   * Must be called when entries up to `last` are committed. A quorum has responded since they were proposed, which
-   * renews the lease.
+   * Must be called when entries up to `last` are committed. Renews the lease, because a quorum has responded since the
+   * entries were proposed.
    */
   committed(last: LogPosition): void {
     const { isLeader, term } = this.#replica
@@ -283,8 +288,8 @@ export class ReplicaReads {
 
   #renew(sentAt: Instant): void {
     // Another store may apply a split or merge first, and serve some of these keys from another region. After a split,
-    // that region can elect a leader there only once the current lease has expired. So the lease must not be extended
-    // before the change is applied locally.
+    // the new region can elect a leader on that store only once the current lease has expired. The lease must
+    // therefore not be extended until the change is applied locally.
     if (this.#proposer.rangeChangeIndex > this.#appliedIndex) return
     this.#lease.renew(this.#replica.term, sentAt)
   }

@@ -12,8 +12,9 @@ export interface ReplicaView {
   /** Index of the last entry applied to the engine. */
   readonly appliedIndex: LogIndex
   /**
-   * - `no`: another replica leads, or this one has not applied everything that was committed under earlier leaders, or
-   *   the region is being merged into another.
+   * Whether this replica is the leader.
+   * - `no`: another replica is the leader, or this one has not applied everything that was committed under earlier
+   *   leaders, or the region is being merged into another.
    * - `unconfirmed`: this replica was elected, but another one may have been elected since.
    * - `confirmed`: no other replica can currently be the leader.
    */

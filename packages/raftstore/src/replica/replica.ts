@@ -52,9 +52,9 @@ export class Replica {
   readonly #meta: Peer
   readonly log: ReplicaLog
   readonly node: AsyncReadyNode
-  /** The region's state after the last entry that is applied. This is what readers see. */
+  /** The region's state after the last applied entry. This is the state that reads see. */
   #state: RegionState
-  /** For the apply loop, which keeps the region's state after the last entry that is staged. */
+  /** The apply loop's view of this replica. It holds the region's state after the last staged entry. */
   readonly applying: ApplyTarget
   readonly #readies: ReadyCollector
   readonly #deps: ReplicaDeps
@@ -66,10 +66,10 @@ export class Replica {
   #leadingTerm: Term | undefined
   /** When this replica last became leader. */
   #leaderSince: Instant = 0
-  /** Size of the writes that were applied since the replica was opened. */
+  /** Total bytes of the writes applied since the replica was opened. */
   bytesWritten = 0
   keysWritten = 0
-  /** Size of what was read here since the replica was opened. */
+  /** Total bytes read from this replica since it was opened. */
   bytesRead = 0
   keysRead = 0
   readonly #leadershipWaiters = new Waiters()
@@ -81,8 +81,8 @@ export class Replica {
    */
   knownMergedInto: Region | undefined
   /**
-   * The region's epoch in the last Raft snapshot applied to this replica, which has skipped the entries before that
-   * snapshot.
+   * The region's epoch in the last Raft snapshot applied to this replica. The replica never applied the entries before
+   * that snapshot.
    */
   restoredEpoch: RegionEpoch | undefined
   readonly #logGc = new RaftLogGc(this)
@@ -149,19 +149,22 @@ export class Replica {
     return this.#state.region
   }
 
-  /** The peer that the replica belongs to, with its current role. */
+  /** This replica's peer metadata, with its current role. */
   get meta(): Peer {
     return this.region.peers.find(({ id }) => id === this.#meta.id) ?? this.#meta
   }
 
-  /** True if the replica knows its region. A replica created by a message does not until it has applied a snapshot. */
+  /**
+   * True if the replica has its region's metadata. A replica created by a Raft message is uninitialized until it has
+   * applied a snapshot.
+   */
   get isInitialized(): boolean {
     return this.region.peers.length > 0
   }
 
   /**
-   * True when the engine has the region's data. It does not before the first snapshot, while one is applied, or after a
-   * corrupt one.
+   * True if the engine has the region's data. False before the first snapshot, while a snapshot is being applied, and
+   * after a corrupt snapshot.
    */
   get hasData(): boolean {
     return this.isInitialized && !this.#readies.isRestoring && !this.#needsSnapshot
@@ -182,7 +185,7 @@ export class Replica {
     return this.#state.merging
   }
 
-  /** How far the log is applied, and where it begins. */
+  /** The applied and truncated positions of the log. */
   get progress(): ApplyProgress {
     return this.#state.progress
   }
@@ -254,8 +257,7 @@ export class Replica {
     try {
       this.node.step(forRaft)
     } catch (error) {
-      // A response from a peer that this replica does not know yet, or no longer knows: the two have applied different
-      // conf changes.
+      // Ignore a response from an unknown peer. The sender and this replica have applied different conf changes.
       if (error instanceof RaftPeerNotFoundError) return
       // Raft dropped a command that a follower forwarded. The follower's store retries.
       if (!(error instanceof RaftProposalDroppedError)) throw error
@@ -305,7 +307,7 @@ export class Replica {
     return undefined
   }
 
-  /** Proposes the waiting writes now instead of in the next poll round, for callers that need the final last index. */
+  /** Proposes the queued writes now instead of in the next poll round, so that the last index includes them. */
   proposeWaiting(): void {
     this.#proposer.flush()
   }
@@ -321,8 +323,8 @@ export class Replica {
   }
 
   /**
-   * Resolves when this replica is the leader and has applied everything committed earlier. This is quick for a single
-   * voter.
+   * Resolves when this replica is the leader and has applied everything committed before its term. A sole voter gets
+   * there quickly.
    */
   awaitLeading(): Promise<void> {
     if (this.isCaughtUp) return Promise.resolve()
@@ -392,8 +394,8 @@ export class Replica {
     }
     for (const { id } of lost) {
       this.node.reportUnreachable(id)
-      // Writes are rejected during a transfer, for up to an election timeout. A transfer to the leader itself aborts
-      // it.
+      // Abort a transfer to an unreachable peer by transferring to the leader itself. Otherwise writes are rejected
+      // for up to an election timeout.
       if (this.node.status.transferee === id) this.node.transferLeader(this.meta.id)
     }
     this.#deps.onWork()
@@ -433,7 +435,7 @@ export class Replica {
     this.#deps.onWork()
   }
 
-  /** Must be called when a snapshot is applied and durable, and before `durable`. */
+  /** Must be called when a snapshot is applied and durable, and before `markDurable`. */
   restored(region: Region, position: LogPosition): void {
     this.#state = { region, progress: { applied: position, truncated: position }, merging: undefined }
     this.restoredEpoch = region.epoch
@@ -477,8 +479,8 @@ export class Replica {
   }
 
   /**
-   * Stops the replica. Waiting reads and commands, and all later requests, fail with `rejection`. Commands that Raft
-   * has accepted may still take effect, so they fail with a WriteOutcomeUnknownError with this reason.
+   * Stops the replica. Pending reads, queued commands and all later requests fail with `rejection`. Commands that Raft
+   * has accepted may still take effect, so they fail with a WriteOutcomeUnknownError that carries `reason`.
    */
   stop(rejection: RegionError, reason: UnknownOutcomeReason): void {
     this.#stopped = rejection

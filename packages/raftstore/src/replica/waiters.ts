@@ -1,4 +1,4 @@
-/** Callers that wait for the same event. */
+/** A list of promises that are all settled by the same event. */
 export class Waiters {
   #waiting: { readonly resolve: () => void; readonly reject: (error: Error) => void }[] = []
 

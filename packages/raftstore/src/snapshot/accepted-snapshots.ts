@@ -8,8 +8,8 @@ interface AcceptedSnapshot extends SnapshotName {
 }
 
 /**
- * The received snapshots that Raft has accepted. Their files are needed until they are applied. A region can have two: one that is being
- * applied, and a newer one that waits.
+ * The received snapshots that Raft has accepted. Their files are needed until they are applied. A region can have two:
+ * one that is being applied, and a newer one that is pending.
  */
 export class AcceptedSnapshots {
   #all: AcceptedSnapshot[] = []
@@ -44,8 +44,8 @@ export class AcceptedSnapshots {
   }
 
   /**
-   * Drops and returns the region's waiting snapshots. One that is being applied keeps its range reserved until it
-   * finishes.
+   * Drops and returns the region's pending snapshots. A snapshot that is being applied keeps its range reserved until
+   * it finishes.
    */
   forget(regionId: RegionId): readonly SnapshotName[] {
     const dropped = this.#all.filter((accepted) => accepted.regionId === regionId && !accepted.isApplying)

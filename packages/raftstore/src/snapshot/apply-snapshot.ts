@@ -42,21 +42,21 @@ export interface ReplacedRegion {
 const maxBatchBytes = 1024 * 1024
 
 /**
- * Replaces the data and the log of a replica by a Raft snapshot. `before` is the region as this store knew it, if it
- * did. Other stores have merged the regions of `replaced` into this one.
+ * Replaces a replica's data and log with a Raft snapshot. `oldRegion` is this store's previous metadata for the region,
+ * if any. `replaced` lists local regions that other stores have merged into this one.
  *
- * 1. Engine, synced: the region is `applying`, at the snapshot's position, and the regions of `replaced` get
- *    tombstones.
- * 2. Log engine, synced: the region's log is empty, and starts after that position.
- * 3. Engine: the data of the old and of the new range is deleted, and the snapshot's is written. Then, synced, the
- *    region is `normal`.
+ * 1. Synced engine write: marks the region as `applying` at the snapshot's position, and writes tombstones for
+ *    `replaced`.
+ * 2. Synced log engine write: resets the region's log to start after that position.
+ * 3. Engine writes: delete the data in the old and new ranges, and write the snapshot's data. A final synced write
+ *    marks the region as `normal`.
  *
- * After a crash between these steps the next start calls {@link finishSnapshot}. It needs the snapshot's file, which is
- * kept until the end.
+ * After a crash between these steps, startup calls {@link finishSnapshot}. That needs the snapshot file, so the file is
+ * kept until the last step is done.
  *
- * Resolves to false when the file is corrupt or missing. The region then stays `applying`, without data but with its
- * range, term and vote, until another snapshot is applied. No committed entry is lost: the snapshot was never
- * acknowledged, and a quorum has what it covers.
+ * Resolves to false if the file is corrupt or missing. The region then stays `applying`, without data but with its
+ * range, term and vote, until another snapshot is applied. No committed entry is lost, because the snapshot was never
+ * acknowledged and a quorum has the entries that it covers.
  */
 export async function applySnapshot(
   deps: ApplySnapshotDeps,
@@ -157,7 +157,10 @@ export async function deleteData(
   }
 }
 
-/** Deletes data that belongs to none of the regions: a crash may have left it. The next synced write makes this durable. */
+/**
+ * Deletes data outside the ranges of all `regions`, which a crash may have left behind. The next synced write makes the
+ * deletion durable.
+ */
 export async function deleteDataBetween(engine: KvEngine, regions: readonly Region[]): Promise<void> {
   const ordered = [...regions].sort((left, right) => compareBytes(left.startKey, right.startKey))
   let startKey = emptyBytes

@@ -30,7 +30,7 @@ export interface OutgoingSnapshotsDeps {
 }
 
 /**
- * How long a snapshot is kept for other followers. Until then the engine cannot free old data that the snapshot pins.
+ * How long a generated snapshot is kept for reuse by other followers. During that time it pins old data in the engine.
  */
 const retentionMs = 30_000
 
@@ -46,8 +46,8 @@ export class OutgoingSnapshots {
   }
 
   /**
-   * Returns a snapshot with the region's current epoch at index `atLeast` or later; `undefined` while it is being
-   * generated, and Raft retries.
+   * Returns a snapshot with the region's current epoch at `minIndex` or later. Returns `undefined` while the snapshot
+   * is being generated; Raft then retries.
    */
   request({ id: regionId, epoch }: Region, atLeast: LogIndex): Snapshot | undefined {
     const current = this.#current.get(regionId)

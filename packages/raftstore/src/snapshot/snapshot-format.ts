@@ -6,8 +6,8 @@ import { type Checksum, type ColumnFamily, StrataError } from '@stratakv/core'
  *   data   01 <family u8> <pair>* <crc32c u32le>      pair: <key length u32le> <key> <value length u32le> <value>
  *   end    02 <pairs u48le> <chunks u32le> <crc32c u32le>
  *
- * Keys are logical, in ascending order within a family; families come in the order of `snapshotFamilies`. The checksum covers the
- * bytes before it in the chunk. Nothing follows the end.
+ * Keys are logical and ascend within a column family. Column families are ordered as in `snapshotFamilies`. A checksum covers the
+ * preceding bytes of its chunk. The end chunk is always the last.
  */
 const dataKind = 1
 const endKind = 2

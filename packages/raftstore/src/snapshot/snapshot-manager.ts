@@ -13,9 +13,9 @@ import type { SnapshotName } from './snapshot-spool.ts'
 
 /** The local replicas that overlap the key range of an incoming snapshot. */
 export interface SnapshotOverlaps {
-  /** Replicas that must stay. The snapshot is rejected while there is one. */
+  /** Overlapping replicas that cannot be removed. The snapshot is rejected while any exist. */
   readonly blockers: readonly Replica[]
-  /** Replicas of regions that were merged on other stores. They are removed when the snapshot is restored. */
+  /** Replicas of regions that were merged on other stores. They are removed when the snapshot is applied. */
   readonly replaced: readonly Replica[]
 }
 
@@ -27,7 +27,7 @@ export interface SnapshotManagerDeps extends ApplySnapshotDeps {
   readonly onFailed: (error: Error) => void
 }
 
-/** Numbers of Raft snapshots on a store. */
+/** The number of Raft snapshots in each stage on a store. */
 export interface SnapshotCounts {
   readonly sending: number
   readonly receiving: number
@@ -39,7 +39,7 @@ export interface SnapshotApplication {
   readonly replaced: readonly ReplacedRegion[]
   readonly ready: () => Promise<void>
   readonly onRestored: () => void
-  /** Called instead of `onRestored` when the file was corrupt, with what is on disk now. */
+  /** Called instead of `onApplied` if the file was corrupt. `stored` is the state that is now on disk. */
   readonly onCorrupted: (stored: IncomingSnapshot) => void
 }
 
@@ -74,7 +74,7 @@ export class SnapshotManager {
     return { sending: this.#sendingCount, receiving: this.#receiving.size, applying: this.#accepted.count }
   }
 
-  /** See {@link OutgoingSnapshots.want}. */
+  /** See {@link OutgoingSnapshots.request}. */
   request(region: Region, atLeast: LogIndex): Snapshot | undefined {
     return this.#outgoing.request(region, atLeast)
   }
@@ -134,8 +134,8 @@ export class SnapshotManager {
   }
 
   /**
-   * Must be called after the message of a received snapshot was stepped into Raft. `pending` is the snapshot that Raft
-   * has accepted, if any. If that is a different one, the file of the received snapshot is removed.
+   * Must be called after the message of a received snapshot was stepped into Raft. `pending` is Raft's pending
+   * snapshot, if any. If Raft did not accept the received snapshot, its file is removed.
    */
   afterStep(message: PeerMessage, pending: Snapshot | undefined): void {
     const { snapshot } = message.message
@@ -169,8 +169,8 @@ export class SnapshotManager {
   }
 
   /**
-   * The replicas of other regions in the snapshot's range. Here `blockers` are replicas whose removal started after
-   * `canStep`.
+   * Returns the replicas of other regions in the snapshot's range. `canStep` has already passed, so any `blockers` are
+   * replicas whose removal has started since.
    */
   overlapsOf({ data }: Snapshot): SnapshotOverlaps {
     return this.#deps.overlapsWith(decodeSnapshotData(data))
@@ -178,8 +178,9 @@ export class SnapshotManager {
 
   /**
    * Replaces the replica's data with the snapshot's. Snapshots are applied one at a time, because each saturates the
-   * disk. The replicas of `replaced` are stopped, and `ready` resolves when none of their writes is in flight. Resolves
-   * when the snapshot is applied or found corrupt, or when an engine has failed, which stops the store.
+   * disk. The replicas in `replaced` must be stopped, and `waitForWrites` resolves when none of their writes is in
+   * flight. Resolves when the snapshot is applied or found corrupt, or when an engine has failed, which stops the
+   * store.
    */
   apply(
     replica: Replica,

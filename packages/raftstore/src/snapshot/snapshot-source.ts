@@ -3,7 +3,7 @@ import { dataEndKey, dataKey, logicalKey } from '../keys.ts'
 import { encodeChunk, pairBytes, type SnapshotPair, snapshotFamilies } from './snapshot-format.ts'
 
 export interface SnapshotSourceOptions {
-  /** Approximate size limit of a chunk. A larger pair gets a chunk of its own. */
+  /** Approximate maximum size of a chunk. A key-value pair that exceeds it is sent in a chunk of its own. */
   readonly chunkBytes: number
 }
 

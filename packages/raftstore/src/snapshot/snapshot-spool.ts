@@ -24,8 +24,8 @@ export interface SnapshotName {
 const lengthBytes = 4
 
 /**
- * Stores received Raft snapshots, one file each. A file is a sequence of length-prefixed (u32le) chunks. It gets its
- * final name once it is complete and durable, so that it can be applied again after a crash.
+ * Stores received Raft snapshots, one file each. A file is a sequence of length-prefixed (u32le) chunks. It is written
+ * under a temporary name and renamed once it is complete and synced, so that it can be applied again after a crash.
  */
 export class SnapshotSpool {
   readonly #fileSystem: FileSystem

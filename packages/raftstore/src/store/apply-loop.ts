@@ -19,7 +19,7 @@ interface ApplyTask {
 }
 
 interface NumberedTask extends ApplyTask {
-  /** Tasks are numbered as they are added, and done in that order. */
+  /** Sequence number. Tasks are completed in this order. */
   readonly number: number
 }
 
@@ -36,7 +36,10 @@ function isLastOfBatch({ effect }: AppliedEntry): boolean {
   return effect?.type === 'compute-hash'
 }
 
-/** Number of deleted keys that may have taken much space. Locks do not count: they are small, and every commit deletes some. */
+/**
+ * Counts the deleted keys that may free significant space; Infinity for a range delete. Locks are ignored, because they
+ * are small and every commit deletes some.
+ */
 function deletedKeyCount(step: EngineStep): number {
   if (step.type === 'put' || step.cf === 'lock' || step.cf === 'raft') return 0
   return step.type === 'delete' ? 1 : Number.POSITIVE_INFINITY
@@ -93,12 +96,12 @@ export class ApplyLoop {
   readonly #onFailed: (error: Error) => void
   #queue: NumberedTask[] = []
   #staged: StagedTask[] = []
-  /** Tasks that the engine is writing. */
+  /** The tasks of the batch that is being written to the engine. */
   #written: readonly StagedTask[] = []
   #addedCount = 0
   #stagedBytes = 0
   #isFailed = false
-  /** These three count tasks since the loop was created. */
+  /** Cumulative numbers of tasks that have been staged, submitted by `start`, and written to the engine. */
   #stagedCount = 0
   #startedCount = 0
   #appliedCount = 0
@@ -153,7 +156,7 @@ export class ApplyLoop {
 
   /**
    * Resolves when all entries added before this call, for one target or for all, are in the engine, or when the loop
-   * has failed. It ignores later entries, which might never stop arriving.
+   * has failed. It does not wait for later entries, because under load that could take forever.
    */
   async drained(target?: ApplyTarget): Promise<void> {
     const pending = [...this.#written, ...this.#staged, ...this.#queue]
@@ -172,14 +175,17 @@ export class ApplyLoop {
 
   /** Resolves when everything staged so far is in the engine, or when the loop has failed. */
   async applied(): Promise<void> {
-    // Read before `start`, which can stage more tasks than it starts. Waiting for those would spin on a batch that has
-    // settled.
+    // Read the count first, because `start` can stage additional tasks without submitting them. Waiting for those
+    // would busy-loop on a finished batch.
     const count = this.#stagedCount
     this.start()
     while (this.#appliedCount < count && !this.#isFailed) await this.#nextBatch()
   }
 
-  /** Waits for the batch in flight. Without one the caller's loop would never return to the event loop, so that is asserted. */
+  /**
+   * Waits for the batch in flight. Asserts that there is one, because the caller's loop would otherwise starve the
+   * event loop.
+   */
   #nextBatch(): Promise<void> {
     assert(this.#isRunning, 'a batch is in flight while a caller waits for the apply loop')
     return this.#batch.catch(() => {})
@@ -262,8 +268,8 @@ export class ApplyLoop {
         mustSync ||= effect !== undefined && !unsyncedEffects.has(effect.type)
       }
       if (deletedCount > 0) this.#onDeleted(target.state.region, deletedCount)
-      // Write the apply state right after the target's last entry. At the end of the batch it would recreate a record
-      // that a merge deletes.
+      // Write the apply state right after the target's last entry. If it were written at the end of the batch, it
+      // could recreate a record that a merge in the same batch has deleted.
       if (lastOf.get(target) !== task) continue
       const { region, progress } = staged.at(-1)!.after
       steps.push({ type: 'put', cf: 'raft', key: applyStateKey(region.id), value: encodeApplyState(progress) })
@@ -298,7 +304,7 @@ export class ApplyLoop {
       pending.push(this.#engine.deleteRange(step.cf, step.start, step.end, { sync: false }))
     }
     if (batch.length > 0) pending.push(this.#engine.write(batch, { sync }))
-    // The engine keeps the order of the calls; all are awaited, so that no failure goes unseen.
+    // The engine applies the calls in order. Await all of them so that no error is missed.
     await Promise.all(pending)
   }
 }

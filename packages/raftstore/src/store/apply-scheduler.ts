@@ -22,11 +22,12 @@ export interface ApplySchedulerOptions {
 }
 
 /**
- * Decides when staged writes are flushed to the engine, and whether writers or readers wait for that.
+ * Decides when staged writes are flushed to the engine, and whether writes are acknowledged before or after that flush.
  *
- * While no read needs fresh writes, plain writes are acknowledged early and batched for a few milliseconds. A read that
- * has to wait for the engine triggers an immediate flush. For a second after that, writes are acknowledged only once
- * they are in the engine. They are then flushed after the next poll round, because the log write has priority.
+ * As long as no read depends on recent writes, plain writes are acknowledged early and batched for a few milliseconds.
+ * A read that has to wait for the engine triggers an immediate flush. For a second after that, writes are acknowledged
+ * only once they are in the engine. In that mode they are flushed after the next poll round, because the log write has
+ * priority.
  */
 export class ApplyScheduler {
   readonly #deps: ApplySchedulerDeps
@@ -40,7 +41,10 @@ export class ApplyScheduler {
     this.#delayMs = applyDelayMs
   }
 
-  /** True for a while after a read had to wait for the engine. Writes are not acknowledged early then. */
+  /**
+   * True for `earlyAckPauseMs` after a read had to wait for the engine. Writes are not acknowledged early during that
+   * time.
+   */
   get hasReaders(): boolean {
     return this.#deps.clock.now() < this.#readersUntil
   }

@@ -40,7 +40,10 @@ export interface StoreContext {
   readonly onFailed: (error: Error) => void
 }
 
-/** Creates a replica that is connected to its store. `isRestored`: its peer has run before, so the `RestartVoteGuard` applies. */
+/**
+ * Creates a replica and wires it to the store's components. `isRestart` is true if the peer has run before, in which
+ * case the `RestartVoteGuard` applies.
+ */
 export function connectReplica(
   loaded: LoadedReplica,
   meta: Peer,
@@ -101,8 +104,8 @@ export function connectReplica(
 }
 
 /**
- * Proposes an observer's write. It bypasses the disk space gate, since a region that an observer blocks could never
- * leave a full store.
+ * Proposes an observer's write. It bypasses the disk space check, because otherwise the observer could block the
+ * handover and the region could never move off a full store.
  */
 async function writeTo(replica: Replica, changes: readonly Modify[], maxWriteBytes: number): Promise<void> {
   const { epoch, id } = replica.region

@@ -81,7 +81,7 @@ export class ConsistencyCheck {
 
   /** Must be called while the entry at `index` is the last one applied, because it hashes the engine's current data. */
   compute(region: Region, index: LogIndex, context: Uint8Array): void {
-    // This store supports no other method, and skips such a check.
+    // Only the raw method is supported. Checks with another method are skipped.
     if (this.#isClosed || context[0] !== rawMethod) return
     const state: HashState = { index }
     this.#state.set(region.id, state)
@@ -97,7 +97,7 @@ export class ConsistencyCheck {
   /** Verifies the local hash against the leader's hash at `index`. */
   verify(regionId: RegionId, index: LogIndex, hash: Uint8Array): void {
     const state = this.#state.get(regionId)
-    // The replica has not applied that entry: it is new, or has received a snapshot since.
+    // No local hash exists for that index, because the replica is new or has received a snapshot since.
     if (this.#isClosed || state?.index !== index) return
     state.expected = hash
     this.#compare(regionId, state)

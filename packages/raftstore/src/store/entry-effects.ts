@@ -37,7 +37,8 @@ export class EntryEffects {
   applied(replica: Replica, entries: readonly AppliedEntry[]): void {
     const { replicas, observers, lifecycle, storeId, isStopped } = this.#deps
     const { isLeader, region: before } = replica
-    // This replica may be leaving, but its splits and merges have already changed other regions, so they still count.
+    // Even if this replica is being removed, its splits and merges have already changed other regions and must be
+    // handled.
     const isBeingRemoved = replicas.isChanging(replica.regionId)
     if (!isBeingRemoved) replica.applied(entries)
     if (isStopped()) return
@@ -70,7 +71,7 @@ export class EntryEffects {
   }
 }
 
-/** True for a change of the region that leaves its range as it is. */
+/** True for an effect that changes the region's epoch but not its range. */
 function changesEpoch({ type }: ApplyEffect): boolean {
   return type === 'change-peers' || type === 'prepare-merge' || type === 'rollback-merge'
 }

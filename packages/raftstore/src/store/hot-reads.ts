@@ -3,13 +3,13 @@ import type { RegionId, RegionReads } from '@stratakv/core'
 /** The part of a replica that {@link HotReads} reads. */
 export interface ReadSource {
   readonly regionId: RegionId
-  /** Size of what was read since the replica was opened. */
+  /** Total bytes read since the replica was opened. */
   readonly bytesRead: number
   readonly keysRead: number
 }
 
-// Less than this is insignificant over the 10 s between store heartbeats, and 1000 regions are enough to find a
-// store's hotspots. The thresholds are TiKV's (tikv v6.1.0 components/raftstore/src/store/worker/pd.rs).
+// A region is reported if it reaches `minBytes` or `minKeys` in the 10 s between store heartbeats. At most
+// `maxRegions` are reported. The thresholds are TiKV's (tikv v6.1.0 components/raftstore/src/store/worker/pd.rs).
 const minBytes = 80 * 1024
 const minKeys = 1280
 const maxRegions = 1000

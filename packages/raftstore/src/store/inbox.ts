@@ -79,9 +79,8 @@ export class Inbox {
   }
 
   /**
-   * True if a replica may be created for the message. The message must carry the region's range, as the first one from
-   * a candidate or leader does. No other local region may overlap that range, so that two regions never own the same
-   * key.
+   * True if a replica may be created for the message. It must be an initial message, which carries the region's range.
+   * No other local region may overlap that range, so that two regions never own the same key.
    */
   #mayCreate({ regionId, to, range, isTombstone }: PeerMessage): boolean {
     const { replicas } = this.#deps

@@ -4,9 +4,9 @@ import type { ReplicaTable } from './replica-table.ts'
 
 /** How often to check whether the transfers have finished. A transfer takes a round trip and a log write. */
 const pollIntervalMs = 10
-/** Clients have reconnected to a store once it has been back for this long. */
+/** Minimum uptime of a preferred transfer target. By then clients have reconnected to the restarted store. */
 const stableUptimeMs = 10_000
-/** A target that lacks at most this many entries can catch up in a message or two. */
+/** Maximum log lag, in entries, at which a peer counts as caught up. It can close that gap in a message or two. */
 const maxLogLag = 1000
 
 /**
@@ -42,9 +42,10 @@ function transferAll(replicas: ReplicaTable, now: Instant): boolean {
 }
 
 /**
- * Picks round-robin among the caught-up voters, so that no single store receives all leaders. Stores that were recently
- * down are skipped, because clients back off from them for up to several seconds. If all were, picks the one that has
- * been up the longest. If no voter is caught up, picks the one with the smallest lag.
+ * Picks the transferee round-robin among the caught-up voters, so that no single store receives all leaders. Stores
+ * that were recently down are skipped, because clients back off from them for up to several seconds. If all caught-up
+ * voters were recently down, picks the one that has been up the longest. If no voter is caught up, picks the one with
+ * the smallest lag.
  */
 function pickTransferTarget(replica: Replica, now: Instant, rotation: number): PeerId | undefined {
   if (!replica.isLeader) return undefined
@@ -60,8 +61,8 @@ function pickTransferTarget(replica: Replica, now: Instant, rotation: number): P
 }
 
 /**
- * True if the peer can become leader quickly: it is reachable and lacks few entries. The region rejects writes during a
- * transfer, which could last until the next heartbeat if the peer has only just come back.
+ * True if the peer can become leader quickly, because it is reachable and its log lag is small. The region rejects
+ * writes during a transfer, and a transfer to a peer that has just restarted could last until the next heartbeat.
  */
 export function isTransferReady(replica: Replica, id: PeerId): boolean {
   const { node } = replica
@@ -69,8 +70,8 @@ export function isTransferReady(replica: Replica, id: PeerId): boolean {
 }
 
 /**
- * True if the peer is reachable: Raft only probes a peer that is down. The recent-active flag is no use here, because
- * Raft clears it for all peers once per election timeout.
+ * True if the peer is in the `replicate` state, which implies that it is reachable; a down peer is in `probe`. The
+ * recent-active flag is unsuitable, because Raft clears it for all peers once per election timeout.
  */
 function isReplicating(replica: Replica, id: PeerId): boolean {
   return replica.node.progress.get(id)?.state === 'replicate'

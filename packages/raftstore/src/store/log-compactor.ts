@@ -9,7 +9,7 @@ export interface LogCompactorDeps {
 
 /**
  * Removes compacted entries from the log engine, for all regions in one write. It syncs the KV engine first, because
- * until then only the log can restore changes that a crash loses.
+ * unsynced changes can be recovered after a crash only from those entries.
  */
 export class LogCompactor {
   readonly #deps: LogCompactorDeps
@@ -26,7 +26,7 @@ export class LogCompactor {
     this.#intervalMs = intervalMs
   }
 
-  /** The region's log no longer needs the entries up to and including `index`. */
+  /** Schedules the removal of the region's log entries up to and including `index`. */
   add(regionId: RegionId, index: LogIndex): void {
     if (this.#isClosed) return
     this.#due.set(regionId, Math.max(index + 1, this.#due.get(regionId) ?? 0))

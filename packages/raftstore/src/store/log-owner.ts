@@ -3,14 +3,17 @@ import { RaftLogMismatchError } from '../errors.ts'
 import { storeIdentKey } from '../keys.ts'
 import { decodeStoreIdent, encodeStoreIdent } from '../state-records.ts'
 
-/** Where the log engine keeps the identity of its store, as TiKV's raft_log_engine does. No region has the id 0. */
+/**
+ * Pseudo region id under which the log engine stores the store ident, as in TiKV's raft_log_engine. No real region has
+ * id 0.
+ */
 const ownerRegionId: RegionId = 0
 const ownerKey: Uint8Array = Uint8Array.of(0x01)
 
 /**
  * Checks that the Raft log and the data belong to the same store. Another store's log might appear to continue where
- * this data ends, but its votes and entries belong to other peers. A log without an owner gets this store's identity.
- * An engine without a store ident is not checked.
+ * this data ends, but its votes and entries belong to other peers. If the log has no store ident yet, writes this
+ * store's. Does nothing if the engine has no store ident.
  *
  * @throws RaftLogMismatchError, StateRecordError
  */

@@ -12,13 +12,16 @@ export interface LogWriterEvents {
   /** Called when a write has finished, so the next one may start. */
   readonly onWritten: () => void
   /**
-   * Called when the log engine fails or a `durable` callback throws. No change in flight counts as durable. Must not
-   * throw.
+   * Called when the log engine fails or an `onDurable` callback throws. Changes in flight must be treated as not
+   * durable. Must not throw.
    */
   readonly onFailed: (error: Error) => void
 }
 
-/** Log engines reject writes above 1 GiB, and that much can pile up behind a slow disk. */
+/**
+ * Size at which a batch is split into several writes. Log engines reject writes above 1 GiB, which can accumulate
+ * behind a slow disk.
+ */
 const maxWriteBytes = 256 * 1024 * 1024
 
 interface Batch {
@@ -60,8 +63,8 @@ export class LogWriter {
   }
 
   /**
-   * Resolves when all changes added before this call, for one region or for all, are durable; immediately after a
-   * failure. It ignores later changes.
+   * Resolves when all changes added before this call, for one region or for all, are durable. Resolves immediately
+   * after a failure.
    */
   async drained(regionId?: RegionId): Promise<void> {
     const isRelevant = ({ changes, durable }: Batch) =>
@@ -74,10 +77,11 @@ export class LogWriter {
     }
   }
 
-  /** Adds changes to the next write. Their buffers belong to the writer until it calls `durable`. */
+  /** Adds changes to the next write. The writer owns their buffers until it calls `onDurable`. */
   add(changes: readonly RaftLogChange[], durable: () => void): void {
     const batch = this.#next
-    // Only here can a write be split: the entries of a region and its Raft state must be written atomically.
+    // A batch may be split only between calls, because a region's entries and its Raft state must be written
+    // atomically.
     if (batch.bytes >= maxWriteBytes) {
       batch.splitPoints.push(batch.changes.length)
       batch.bytes = 0
@@ -89,7 +93,7 @@ export class LogWriter {
     batch.durable.push(durable)
   }
 
-  /** Starts a write of the added changes, if another write may be in flight. */
+  /** Starts writing the added changes, unless the limit on writes in flight has been reached. */
   flush(): void {
     if (this.#next.durable.length === 0 || this.#hasFailed) return
     if (this.#inFlight.length >= Math.max(1, this.#poolSize) || this.#dependsOnWriteInFlight()) return
@@ -100,9 +104,9 @@ export class LogWriter {
   }
 
   /**
-   * A log engine continues with the next write after one has failed. If both were for the same region, its log would
-   * have a gap, or a Raft state that describes entries which were never written. So each region has at most one write
-   * in flight.
+   * True if the next batch shares a region with a write in flight. Each region may have only one write in flight,
+   * because a log engine continues with the next write after a failure. The region's log would then have a gap, or a
+   * Raft state that describes entries which were never written.
    */
   #dependsOnWriteInFlight(): boolean {
     if (this.#inFlight.length === 0) return false
@@ -116,7 +120,7 @@ export class LogWriter {
       const { changes, splitPoints } = batch
       if (splitPoints.length === 0) await this.#engine.write(changes, { sync: true })
       else {
-        // One after another, so that no part is written after an earlier one has failed.
+        // Write the parts sequentially, so that no part is written after an earlier one has failed.
         for (const [at, from] of [0, ...splitPoints].entries())
           await this.#engine.write(changes.slice(from, splitPoints[at]), { sync: true })
       }

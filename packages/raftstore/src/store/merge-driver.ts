@@ -11,7 +11,7 @@ export interface MergeTargetState {
   readonly epoch: RegionEpoch
   /** True when the target has a replica on this store. */
   readonly canReadLocally: boolean
-  /** The epoch in the last Raft snapshot that was applied to this replica. */
+  /** The epoch in the last Raft snapshot that was applied to the target's replica. */
   readonly restoredEpoch: RegionEpoch | undefined
 }
 
@@ -19,10 +19,10 @@ export interface MergeTargetState {
  * Decides what to do about a prepared merge, based on the local state of the target:
  * - `commit`: the target still has the epoch for which the merge was prepared. The merge can be committed only at that
  *   epoch.
- * - `roll-back`: the target has passed that epoch by applying entries, and the source still exists. All replicas of the
- *   target have the same log, so none will ever commit the merge.
- * - `wait`: unknown. If the target passed the epoch through a snapshot, the merge may be among the entries that it
- *   skipped.
+ * - `roll-back`: the target has advanced past that epoch by applying entries, and the source still exists. All replicas
+ *   of the target have the same log, so none will ever commit the merge.
+ * - `wait`: the outcome is not known yet. For example, if the target advanced past the epoch through a snapshot, the
+ *   merge may be among the entries that it skipped.
  */
 function decideMergeAction(
   { target: { epoch } }: MergeState,
@@ -117,9 +117,10 @@ export class MergeDriver {
 
   /**
    * Handles a source that was merged on other stores. Its local replica is destroyed once no local target can commit
-   * the merge: either none exists or will be created, or the existing one has skipped the merge. That happens through a
-   * Raft snapshot without the source's keys, when the target was split after the merge. The source would then block the
-   * region that now owns those keys from moving to this store.
+   * the merge. That is the case if this store has no target replica and will not get one, or if the target replica has
+   * skipped the merge. A target skips the merge when it applies a Raft snapshot taken after a later split, which lacks
+   * the source's keys. The leftover source would then prevent the region that now owns those keys from moving to this
+   * store.
    */
   #destroyOrphan(source: Replica, { id, peers, epoch }: Region): void {
     const { replicas, storeId } = this.#deps

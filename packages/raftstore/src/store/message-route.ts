@@ -14,7 +14,7 @@ import type { Replica } from '../replica/replica.ts'
  */
 export type MessageRoute = 'drop' | 'record-merge' | 'create' | 'destroy' | 'send-tombstone' | 'step'
 
-/** `replica`: the region's replica on the store that has received the message. */
+/** Decides how to handle a message. `replica` is the receiving store's replica of the region, if any. */
 export function routeOf(message: PeerMessage, replica: Replica | undefined): MessageRoute {
   const { to, epoch, isTombstone } = message
   if (replica === undefined) return 'create'
@@ -28,7 +28,7 @@ export function routeOf(message: PeerMessage, replica: Replica | undefined): Mes
   return isStale(replica, message) ? 'send-tombstone' : 'step'
 }
 
-/** True when the sender was removed from the region, and does not know that. */
+/** True if the sender is a stale peer: it was removed from the region but has not learned that yet. */
 function isStale({ region, isInitialized }: Replica, { from, epoch }: PeerMessage): boolean {
   return isInitialized && epoch.confVer < region.epoch.confVer && !region.peers.some(({ id }) => id === from.id)
 }

@@ -20,7 +20,7 @@ export interface RaftPollerDeps {
   /** Runs a function soon, but not synchronously. */
   readonly schedule: (run: () => void) => void
   readonly isStopped: () => boolean
-  /** Takes the ticks that are due. Returns a predicate for the regions to tick. */
+  /** Consumes the due ticks. Returns a predicate that selects the regions to tick, or `undefined` if no tick is due. */
   readonly takeTicks: () => ((id: RegionId) => boolean) | undefined
   /** Called at the end of each poll round. */
   readonly onRoundEnd: () => void

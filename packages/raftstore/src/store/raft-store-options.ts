@@ -24,15 +24,18 @@ export interface RaftStoreDeps {
   readonly clock: Clock
   readonly random: Random
   readonly checksum: Checksum
-  /** Keeps received Raft snapshots, in the directory `snapshotDirectory`. */
+  /** Stores received Raft snapshots in `snapshotDirectory`. */
   readonly fileSystem: FileSystem
   /**
-   * True if writes may be acknowledged before they reach the engine. Default: always. If the engine write then fails,
-   * the region cannot be read on this store until a restart. On a nearly full disk it is better to wait for the engine:
-   * see `DiskSpaceGate.hasDiskHeadroom`.
+   * Returns true if writes may be acknowledged before they reach the engine. Default: always true. If the engine write
+   * fails after an early acknowledgement, the region cannot be read on this store until a restart. On a nearly full
+   * disk it is therefore better to wait for the engine; see `DiskSpaceGate.hasDiskHeadroom`.
    */
   readonly canAckEarly?: () => boolean
-  /** Called when a received snapshot cannot be read back. Its replica serves nothing until the leader has sent another. Must not throw. */
+  /**
+   * Called when a received snapshot cannot be read back. Its replica serves no requests until the leader has sent a new
+   * snapshot. Must not throw.
+   */
   readonly onSnapshotCorrupted?: (regionId: RegionId, error: Error) => void
   /** Schedules the store's next poll round. Must not run it synchronously. Default: `queueMicrotask`. */
   readonly schedule?: (run: () => void) => void
@@ -76,7 +79,7 @@ export interface RaftStoreOptions extends ReplicaOptions {
   readonly logCompactSyncIntervalMs: number
   /** `raftstore.raft-engine-purge-interval`: how often the log engine frees disk space. */
   readonly logPurgeIntervalMs: number
-  /** A directory that only this store uses. It is created when it is missing. */
+  /** Directory for received snapshots. It must not be shared with other stores, and is created if it is missing. */
   readonly snapshotDirectory: string
   /** Approximate size limit of a chunk of a Raft snapshot. */
   readonly snapshotChunkBytes: number

@@ -66,7 +66,10 @@ const guardCheck = is.implementing('ReplicaReadGuard', 'check', 'toError')
  */
 export class RaftStore {
   readonly storeId: StoreId
-  /** @internal For this package and tests. The replicas in the table change at any time, so others call {@link views}. */
+  /**
+   * @internal For this package and tests. The replicas in the table can change at any time, so other callers use
+   * {@link views}.
+   */
   readonly replicas = new ReplicaTable()
   readonly engine: KvEngine
   readonly clock: Clock
@@ -234,7 +237,7 @@ export class RaftStore {
     await claimLog(deps.engine, deps.logEngine)
     const spool = await SnapshotSpool.open(deps.fileSystem, options.snapshotDirectory, deps.checksum)
     await finishInterrupted({ ...deps, spool }, await loadRegionRecords(deps.engine))
-    // A region that is still `applying` now has lost its snapshot.
+    // A region that is still `applying` at this point has a missing or corrupt snapshot file.
     const records = await loadRegionRecords(deps.engine)
     const store = new RaftStore(deps, options, spool)
     await store.#lifecycle.load(records)
@@ -326,7 +329,7 @@ export class RaftStore {
     return this.#proposeWaits.take()
   }
 
-  /** The store's read hotspots since the last call, among both leaders and followers. */
+  /** Returns the read flow of the store's hot regions since the last call, for both leaders and followers. */
   takeHotReads(): readonly RegionReads[] {
     return this.#hotReads.take(this.replicas.values())
   }
@@ -369,8 +372,8 @@ export class RaftStore {
   }
 
   /**
-   * Reports that messages to another store are being lost. Local leaders throttle replication to their peers there
-   * until those respond.
+   * Reports that messages to another store are being lost. Local leaders throttle replication to their peers on that
+   * store until the peers respond.
    */
   reportUnreachable(storeId: StoreId): void {
     checkArgument('storeId', storeId, is.unsigned)
@@ -403,9 +406,9 @@ export class RaftStore {
   }
 
   /**
-   * Notifies the leaders of all regions that this store is up, so that they catch up its replicas immediately. Call it
-   * once the store is reachable. Otherwise leaders notice only with their next heartbeat, and a region loses its quorum
-   * if another store fails before that.
+   * Notifies the leaders of all regions that this store is up, so that they replicate the missing entries immediately.
+   * Call it once the store is reachable. Otherwise leaders notice only with their next heartbeat, and a region loses
+   * its quorum if another store fails before that.
    */
   broadcastWakeUp(): void {
     for (const replica of this.replicas.values()) if (!replica.isLeader) replica.members.wakeUpLeader()
@@ -418,7 +421,7 @@ export class RaftStore {
   }
 
   /**
-   * Frees disk space: compacts Raft logs, and compacts the engine where the most keys were deleted. Call it
+   * Frees disk space: compacts Raft logs, and compacts the engine's key range with the most deletes. Call it
    * periodically while the disk is nearly full. Calls must not overlap.
    */
   async reclaimDiskSpace(): Promise<void> {
@@ -468,7 +471,10 @@ export class RaftStore {
     this.#reportFailure(error)
   }
 
-  /** For timers and callbacks, which have no caller that could handle an error. An exception stops the store, and not the whole process. */
+  /**
+   * Runs a timer or callback that has no caller to handle errors. An exception stops the store instead of crashing the
+   * process.
+   */
   #runGuarded(run: () => void): void {
     try {
       run()

@@ -67,7 +67,10 @@ export interface ReplicaLifecycleHost {
 export class ReplicaLifecycle {
   readonly #deps: ReplicaLifecycleDeps
   readonly #host: ReplicaLifecycleHost
-  /** Regions whose split is being written to the engine. `mustDestroy`: the peer was removed in the meantime. */
+  /**
+   * New regions whose split is being written to the engine. `mustDestroy` is set if the peer was removed in the
+   * meantime.
+   */
   readonly #splitting = new Map<RegionId, { mustDestroy: boolean }>()
   /** The hard states that uninitialized replicas persisted before the store was opened. */
   readonly #earlierHardStates = new Map<RegionId, HardState>()
@@ -98,19 +101,21 @@ export class ReplicaLifecycle {
       // Region 0 holds the identity of the store.
       if (id === 0 || replicas.occupant(id) !== undefined) continue
       this.#earlierHardStates.set(id, hardStateOf(await logEngine.get(id, raftStateKey)))
-      // A late split or message must not create an older peer: destroying that peer would erase the term and vote of this one.
+      // A late split or message must not create an older peer, because destroying that peer would erase the term and
+      // vote of the recorded peer.
       const peerId = await logEngine.get(id, peerIdKey)
       if (peerId !== undefined) replicas.markRemovedUpTo(id, decodePeerId(peerId) - 1)
     }
-    // No replica may run before all are loaded: applying a merge or a split reads the others.
+    // No replica may run before all are loaded, because applying a merge or a split reads other replicas.
     for (const replica of removed) this.destroy(replica)
     for (const replica of replicas.values()) if (isSoleVoter(replica.region, replica.meta)) replica.campaign()
   }
 
   /**
-   * Decides whether a split that is being applied creates this store's replica of `created`. Messages may have run ahead of the split: the
-   * peer may be destroyed already, replaced by a newer one, or initialized by a snapshot. The split must not overwrite that state. Its
-   * data then belongs to no region, and the next snapshot of the range or the next start deletes it.
+   * Decides whether a split that is being applied creates this store's replica of the new region. Messages for the new
+   * region may have arrived before the split, so the peer may already be destroyed, replaced by a newer one, or
+   * initialized by a snapshot. The split must not overwrite that state. The split-off data then belongs to no region,
+   * and is deleted by the next snapshot of the range or at the next startup.
    */
   reserveSplit({ id, peers }: Region): boolean {
     const { replicas } = this.#deps
@@ -156,11 +161,12 @@ export class ReplicaLifecycle {
   addSplit(region: Region, created: readonly Region[], shouldCampaign: boolean): void {
     const replicas = created.map((each) => this.#addCreated(each))
     this.#host.observers.notify((observer) => observer.onRegionChange?.({ type: 'split', region, created }))
-    // Replicas on other stores wait for an election timeout. Until then the old region's leader may still read these keys under its lease.
+    // Replicas on other stores wait for an election timeout, because until then the old region's leader may still read
+    // these keys under its lease.
     if (shouldCampaign) for (const replica of replicas) replica?.campaign()
   }
 
-  /** Returns the new replica if it may campaign immediately. */
+  /** Adds the replica of a region created by a split. Returns it if it may campaign immediately. */
   #addCreated(region: Region): Replica | undefined {
     const reserved = this.#splitting.get(region.id)
     if (reserved === undefined) return undefined
@@ -171,7 +177,7 @@ export class ReplicaLifecycle {
     const hardState = existing?.hardState ?? this.#earlierHardStates.get(region.id)
     existing?.stop(new RegionNotFoundError(region.id), 'replica-gone')
     if (existing !== undefined) this.#host.onRemoved(existing)
-    // It may also have renewed the lease of a leader that its successor does not know.
+    // The uninitialized replica may also have renewed the lease of a leader that the new replica does not know.
     const mayHaveRenewedLease = (existing?.node.leader ?? 0) !== 0 || this.#earlierHardStates.has(region.id)
     const replica = this.#host.addReplica(replicaFromSplit(region, hardState), meta, mayHaveRenewedLease)
     if (!reserved.mustDestroy) return mayHaveRenewedLease ? undefined : replica
@@ -222,7 +228,9 @@ export class ReplicaLifecycle {
     return replica && { target: replica.applying, entries }
   }
 
-  /** Removes the replica of a merge source. In the engine the source is already part of `into`. */
+  /**
+   * Removes the replica of a merge source. In the engine, the source has already been merged into the region `into`.
+   */
   finishMerge({ source, caughtUp }: ApplyEffect & { readonly type: 'commit-merge' }, into: Region): void {
     const { observers } = this.#host
     for (const entry of caughtUp) {
@@ -279,13 +287,13 @@ export class ReplicaLifecycle {
   }
 
   /**
-   * Replaces a replica with what a restart would load. That drops its unsent responses, which acknowledge the corrupt
-   * snapshot.
+   * Handles a corrupt snapshot by replacing the replica with the state that a restart would load. This drops the
+   * replica's unsent responses, which would acknowledge the snapshot.
    */
   #reopenWithoutData(replica: Replica, { region, position, hardState }: IncomingSnapshot): void {
     if (this.#host.isStopped()) return
     if (replica.stopped !== undefined) {
-      // It is being destroyed, and its tombstone has to match the records of the snapshot.
+      // The replica is being destroyed. Its tombstone must match the region state that the snapshot wrote.
       replica.restored(region, position)
       this.#deps.replicas.invalidateOrder()
       return

@@ -17,8 +17,8 @@ export interface DestroyReplicaDeps {
 
 /**
  * Removes the state, the log and the data of a replica, and leaves a tombstone. The tombstone is written first, so that
- * the next start can finish the removal after a crash. `region` has to include the replica's own peer. `hasData`: false
- * for an uninitialized replica.
+ * startup can finish the removal after a crash. `region` must include the replica's own peer. `hasData` is false for an
+ * uninitialized replica.
  */
 export async function destroyReplica(
   { engine, logEngine }: DestroyReplicaDeps,
@@ -36,7 +36,7 @@ export async function destroyReplica(
   if (hasData) await deleteData(engine, region)
 }
 
-/** Finishes what a crash has interrupted: snapshots that were being applied, and removals of replicas. */
+/** Finishes the snapshot applications and replica removals that a crash interrupted. */
 export async function finishInterrupted(deps: ApplySnapshotDeps, records: readonly RegionRecord[]): Promise<void> {
   const { engine, logEngine } = deps
   for (const { state, region } of records) {
@@ -70,6 +70,6 @@ export async function finishInterrupted(deps: ApplySnapshotDeps, records: readon
     engine,
     records.filter(({ state }) => state !== 'tombstone').map(({ region }) => region),
   )
-  // Snapshots that Raft had not accepted yet are sent again.
+  // The leader resends any snapshot that Raft had not accepted yet.
   await deps.spool.removeAll()
 }

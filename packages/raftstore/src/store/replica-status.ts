@@ -32,7 +32,8 @@ export interface MemberStatus {
 }
 
 /**
- * `undefined` when the store has no replica of the region, or one without data. Does not wake up a hibernating region.
+ * Returns the status of the local replica, or `undefined` if it is missing or has no data. Does not wake up a
+ * hibernating region.
  */
 export function replicaStatus(store: RaftStore, regionId: RegionId): ReplicaStatus | undefined {
   checkArgument('store', store, raftStoreCheck)

@@ -3,42 +3,44 @@ import { rangesOverlap } from '../key-range.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import type { Replica } from '../replica/replica.ts'
 
-/** What a store remembers about a region whose replica it has destroyed. */
+/** The record that a store keeps of a region whose replica it has destroyed. */
 export interface Tombstone {
-  /** The region as the replica knew it last. */
+  /** The replica's last known region metadata. */
   readonly region: Region
-  /** Epoch of the last Raft snapshot that was restored into the replica. */
+  /** Epoch of the last Raft snapshot that was applied to the replica. */
   readonly restoredEpoch: RegionEpoch | undefined
   /** The merge target, if the region was merged. */
   readonly mergedInto: Region | undefined
 }
 
 /**
- * Vote requests are kept for at most this many regions, at a few hundred bytes each. Further regions elect their
- * leaders later. One split can create hundreds of regions, because bulk loaders and TiDB pre-split tables.
+ * Maximum number of regions with a buffered vote request, at a few hundred bytes each. Beyond the limit the oldest
+ * request is dropped, which delays that region's election. One split can create hundreds of regions, because bulk
+ * loaders and TiDB pre-split tables.
  */
 const maxEarlyVoteCount = 4096
 
 /**
- * The registry of a store's replicas: live ones, those being created or destroyed, and tombstones (TiKV's `StoreMeta`).
+ * The registry of a store's replicas and tombstones (TiKV's `StoreMeta`). A replica that is being created or destroyed
+ * is "in transition" and inactive.
  *
- * Lookups return live replicas only. A replica that is being destroyed is inactive, but its data stays on disk until
- * the removal finishes. Use {@link occupants} to check whether a key range is free.
+ * Ordinary lookups return active replicas only. The data of a replica that is being destroyed stays on disk until the
+ * removal finishes, so use {@link valuesIncludingInactive} to check whether a key range is free.
  */
 export class ReplicaTable {
-  /** Live replicas, and those that are being removed. */
+  /** Active replicas, and those that are being removed. */
   readonly #replicas = new Map<RegionId, Replica>()
   /** Creations and removals in progress. */
   readonly #changes = new Map<RegionId, Promise<void>>()
   readonly #tombstones = new Map<RegionId, Tombstone>()
-  /** The greatest id of a removed peer, by region. Ids of peers only grow. */
+  /** The greatest id of a removed peer, by region. Peer ids increase monotonically. */
   readonly #removedPeerIds = new Map<RegionId, number>()
-  /** Oldest first. */
+  /** Buffered vote requests for replicas that do not exist yet, oldest first. */
   readonly #earlyVotes = new Map<RegionId, PeerMessage>()
   /** Initialized replicas by ascending start key. Rebuilt lazily after a change. */
   #ordered: readonly Replica[] | undefined
 
-  /** The live replica of a region. */
+  /** Returns the active replica of a region. */
   get(regionId: RegionId): Replica | undefined {
     return this.isChanging(regionId) ? undefined : this.#replicas.get(regionId)
   }
@@ -48,14 +50,14 @@ export class ReplicaTable {
     return this.#replicas.size
   }
 
-  /** The live replicas, in no order. Replicas may be added and removed during the iteration. */
+  /** The active replicas, in no particular order. Replicas may be added and removed during the iteration. */
   *values(): IterableIterator<Replica> {
     for (const replica of this.#replicas.values()) if (!this.isChanging(replica.regionId)) yield replica
   }
 
   /**
-   * Up to `maxCount` regions before `region`, nearest first. A client with a stale epoch needs them, because a split
-   * region keeps its last range and the new regions precede it.
+   * Returns up to `maxCount` regions that precede the given start key, nearest first. A client with a stale epoch needs
+   * them, because a split region keeps its last range and the new regions precede it.
    */
   before({ startKey }: Pick<Region, 'startKey'>, maxCount: number): Region[] {
     const ordered = this.#inOrder()
@@ -68,17 +70,20 @@ export class ReplicaTable {
       .map(({ region }) => region)
   }
 
-  /** The replica that has data of the region on this store, whether it is live or being removed. */
+  /** Returns the region's replica, even if it is being removed. */
   occupant(regionId: RegionId): Replica | undefined {
     return this.#replicas.get(regionId)
   }
 
-  /** Like {@link occupant}, for all regions. */
+  /** All replicas, including those that are being removed. */
   occupants(): IterableIterator<Replica> {
     return this.#replicas.values()
   }
 
-  /** Occupants that overlap the given range, by ascending start key. The region `id` itself is excluded. */
+  /**
+   * Returns the replicas, including inactive ones, that overlap the given range, by ascending start key. The region
+   * `id` itself is excluded.
+   */
   overlapping({ id, startKey, endKey }: Pick<Region, 'startKey' | 'endKey'> & { readonly id?: RegionId }): Replica[] {
     return this.#inOrder().filter(({ region }) => region.id !== id && rangesOverlap(region, { startKey, endKey }))
   }
@@ -111,7 +116,7 @@ export class ReplicaTable {
     return this.#tombstones.get(regionId)
   }
 
-  /** True when `peer` was removed from this store, or is older than one that has been here. */
+  /** True if `peer`, or a newer peer of the region, was removed from this store. */
   isRemoved(regionId: RegionId, peer: Peer): boolean {
     return peer.id <= (this.#removedPeerIds.get(regionId) ?? 0)
   }
@@ -126,7 +131,7 @@ export class ReplicaTable {
     return this.#changes.get(regionId)
   }
 
-  /** The region's replica is not live until `change` resolves. `change` must not reject. */
+  /** Marks the region's replica as inactive until the given promise resolves. The promise must not reject. */
   change(regionId: RegionId, change: Promise<void>): void {
     const done = change.then(() => {
       if (this.#changes.get(regionId) === done) this.#changes.delete(regionId)
@@ -140,9 +145,9 @@ export class ReplicaTable {
   }
 
   /**
-   * Keeps a vote request for a replica that does not exist yet. The leader's store applies a split first, so its new
-   * region requests votes before other stores have created theirs. Without this the new region would have no leader for
-   * an election timeout. (TiKV components/raftstore/src/store/fsm/store.rs, pending_msgs.)
+   * Buffers a vote request for a replica that does not exist yet. The leader's store applies a split first, so its new
+   * region requests votes before other stores have created their replicas. Without the buffer, the new region would
+   * have no leader for an election timeout. (TiKV components/raftstore/src/store/fsm/store.rs, pending_msgs.)
    */
   keepEarlyVote(message: PeerMessage): void {
     const { type } = message.message

@@ -5,11 +5,11 @@ import { isNewerEpoch } from './merge-driver.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
 /**
- * The local replicas of other regions that a snapshot of `region` overlaps. Two regions must never cover the same key
- * on a store, so the snapshot is rejected while there is a blocker. It replaces a replica only if another store has
- * reported that the replica's region was merged.
+ * Finds the local replicas of other regions that a snapshot of `region` overlaps. Two regions must never cover the same
+ * key on a store, so an overlapping replica blocks the snapshot. The exception is a replica whose region another store
+ * has reported as merged; the snapshot replaces that replica.
  *
- * A region that is merging into `region` is also a blocker, because the merge may be among the entries that the
+ * A region that is merging into `region` also blocks the snapshot, because the merge may be among the entries that the
  * snapshot skips.
  */
 export function findSnapshotOverlaps(region: Region, replicas: ReplicaTable): SnapshotOverlaps {

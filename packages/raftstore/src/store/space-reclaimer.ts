@@ -15,8 +15,8 @@ interface Garbage {
 }
 
 /**
- * Counts the deleted keys of each region, and compacts the range with the most. The engine eventually does this itself,
- * which may be too late for a nearly full disk.
+ * Counts the deleted keys of each region, and manually compacts the region with the most deletes. The engine's own
+ * compaction eventually frees that space, but possibly too late for a nearly full disk.
  */
 export class SpaceReclaimer {
   readonly #deps: SpaceReclaimerDeps
@@ -27,7 +27,7 @@ export class SpaceReclaimer {
     this.#deps = deps
   }
 
-  /** @param keyCount keys that were deleted, or Infinity for a range */
+  /** @param keyCount number of deleted keys, or Infinity for a range delete */
   deleted(region: Region, keyCount: number): void {
     const known = this.#garbage.get(region.id)
     if (known === undefined) this.#garbage.set(region.id, { region, keyCount })

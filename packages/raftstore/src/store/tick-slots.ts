@@ -1,23 +1,23 @@
 import type { Instant, RegionId } from '@stratakv/core'
 
 /**
- * Number of replicas that may be ticked together. Heartbeats for a hundred regions occupy the event loop for a few
+ * Target number of replicas per slot. Sending heartbeats for a hundred regions occupies the event loop for a few
  * milliseconds.
  */
 const replicasPerSlot = 100
-/** With more slots, the timer overhead would outweigh the smoothing. */
+/** Maximum number of slots. With more, the timer overhead would outweigh the benefit of staggering. */
 const maxSlotCount = 16
 
 /**
  * Staggers the ticks of many replicas over the tick interval. Otherwise a store with thousands of regions would send
  * thousands of heartbeats in one burst, and delay every client.
  *
- * Invariant: two ticks of a replica are at least a tick interval apart. Leases depend on this: a follower that ticks
- * too fast would vote for another leader while the lease is still valid.
+ * Invariant: two ticks of a replica are at least a tick interval apart. Leases depend on this, because a follower that
+ * ticks too fast would vote for another leader while the lease is still valid.
  */
 export class TickSlots {
   readonly #tickMs: number
-  /** When each slot was last ticked, or is treated as having been. */
+  /** The time of each slot's last tick. After the slots are resized, it is the slot's staggered start time. */
   #tickedAt: Instant[]
 
   constructor(tickMs: number, now: Instant) {
@@ -46,8 +46,8 @@ export class TickSlots {
   }
 
   /**
-   * Adds slots if there are many replicas. Every slot then waits at least a full interval, so some ticks are late once.
-   * Slots are never removed, because a fluctuating count would delay ticks each time.
+   * Adds slots if the replica count requires it. Every slot then waits at least a full interval, which delays some
+   * ticks once. Slots are never removed, because a fluctuating count would delay ticks each time.
    */
   spread(replicaCount: number, now: Instant): void {
     let slotCount = 1

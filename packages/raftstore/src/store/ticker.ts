@@ -47,9 +47,9 @@ export class Ticker {
   }
 
   /**
-   * Takes the ticks that are due, at the start of a poll round. A round can be late, and the next interval counts from
-   * it.
-   * @returns as {@link TickSlots.take}
+   * Consumes the due ticks at the start of a poll round. If the round is late, the next interval is measured from the
+   * round, not from the due time.
+   * @returns the result of {@link TickSlots.take}
    */
   take(): ((id: RegionId) => boolean) | undefined {
     const { clock, replicas } = this.#deps
@@ -57,7 +57,7 @@ export class Ticker {
     const isDue = this.#slots.take(now)
     this.#slots.spread(replicas.size, now)
     if (!this.#isClosed) this.start()
-    // A timer can be a little early.
+    // Nothing is due if the timer fired slightly early.
     if (isDue !== undefined) this.#checkReplicas(now)
     return isDue
   }

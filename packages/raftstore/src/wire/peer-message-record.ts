@@ -41,7 +41,7 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
   )
 }
 
-/** @throws PeerMessageError for bytes that are not a RaftMessage, and for messages that no peer sends */
+/** @throws PeerMessageError if the bytes are not a RaftMessage, or the message is one that no peer would send */
 export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
   try {
     return peerMessageOf(RaftMessage.decode(bytes, new FieldBudget()))

@@ -21,9 +21,9 @@ export interface ReadIndexResult {
 }
 
 /**
- * Contexts travel in Raft's `read-index` messages, and results in `read-index-response`. Both start with the request id
- * as an 8-byte float. Parts follow, each with a 9-byte header: its kind, a position, and the length of its body.
- * Numbers are big-endian.
+ * Wire format of ReadIndex contexts, which are sent in Raft's `read-index` messages, and of results, which are sent in
+ * `read-index-response`. Both start with the request id as an 8-byte float. A sequence of parts follows, each with a
+ * 9-byte header that holds its kind, the position of its read, and the length of its body. Numbers are big-endian.
  * - A context has a part of kind `read` for each read. Its body is a kvrpcpb.ReadIndexRequest.
  * - A result has a part of kind `rejection` for each rejected read.
  */

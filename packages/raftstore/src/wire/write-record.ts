@@ -3,7 +3,7 @@ import { encodeWith } from '@stratakv/proto'
 import { maxEntryHeaderBytes } from '@stratakv/raft/wire'
 import type { RegionCommand } from '../command/region-command.ts'
 
-/** Tags of raft_cmdpb and metapb: the field number times 8, plus the wire type. Each is a single byte. */
+/** Protobuf tags of raft_cmdpb and metapb: `(field number << 3) | wire type`. Each is a single byte. */
 const tags = {
   request: { header: 0x0a, requests: 0x12 },
   header: { regionEpoch: 0x2a },
@@ -18,16 +18,19 @@ const entryHeadPadding = new Uint8Array(maxEntryHeaderBytes)
 
 /** A command together with its encoding. */
 export interface EncodedCommand {
-  /** The bytes before this view are reserved for `putEntryHeader`, which turns it into a log record in place. */
+  /**
+   * The encoded command. The bytes that precede this view in its buffer are reserved for `putEntryHeader`, which turns
+   * the command into a log record in place.
+   */
   readonly data: Uint8Array
   /** The same command, with keys and values that are views of `data`, so the caller may reuse the original buffers. */
   readonly command: RegionCommand
 }
 
 /**
- * Encodes a write of puts and deletes as `encodeCommand` does. The command is returned as views of the bytes, so the
- * leader need not decode what it has just encoded. Returns `undefined` for a write that contains a range delete, which
- * is rare.
+ * A fast path of `encodeCommand` for puts and deletes. It also returns the command as views of the encoded bytes, so
+ * the leader need not decode what it has just encoded. Returns `undefined` for a write that contains a range delete,
+ * which is rare.
  */
 export function encodeWrite(epoch: RegionEpoch, changes: readonly Modify[]): EncodedCommand | undefined {
   if (!changes.every(isKeyChange)) return undefined

@@ -44,7 +44,10 @@ export interface PdWorkerDeps {
   readonly store: RaftStore
   readonly placementDriver: PlacementDriver
   readonly clock: Clock
-  /** Called when a heartbeat, an operator step or a split fails. The next heartbeat, operator or check retries it. */
+  /**
+   * Called when a heartbeat, an operator step or a split fails. The operation is retried by the next heartbeat,
+   * operator step or split check.
+   */
   readonly onError?: (error: Error, regionId: RegionId | undefined) => void
 }
 
@@ -64,16 +67,20 @@ export interface PdWorkerOptions {
 }
 
 /**
- * Region heartbeats are spread over the interval in slices. These bound the number of slices and the regions per slice.
+ * Region heartbeats are spread over the interval in batches. These are the maximum number of batches and the minimum
+ * batch size.
  */
 const maxHeartbeatSlices = 100
 const minHeartbeatSlice = 50
-/** A new PD leader receives the heartbeats of all regions within this time, instead of a full heartbeat interval. */
+/**
+ * After a PD leader change, the heartbeats of all regions are sent within this time instead of a full heartbeat
+ * interval.
+ */
 const reconnectHeartbeatMs = 1000
 /** Maximum time to wait for a peer to catch up. PD resends an operator step after two seconds. */
 const maxCatchUpMs = 1500
 const catchUpPollIntervalMs = 10
-/** A voter counts for the quorum after a conf change if it has responded within this time. */
+/** When a conf change is validated, a voter counts as healthy if it has responded within this time. */
 const responsiveWindowMs = 5000
 
 const pdWorkerDepsCheck = is.object<PdWorkerDeps>({
@@ -92,7 +99,7 @@ const pdWorkerOptionsCheck = is.object<PdWorkerOptions>({
 })
 
 /**
- * Talks to PD on behalf of the regions that this store leads. It sends region heartbeats periodically and after every
+ * Communicates with PD for the regions that this store leads. It sends region heartbeats periodically and after every
  * change, executes operator steps, and splits regions that have grown too large.
  */
 export class PdWorker {
@@ -103,7 +110,7 @@ export class PdWorker {
   readonly #stats = new RegionStats()
   /** Regions with a heartbeat due in the next microtask. */
   readonly #changed = new Set<RegionId>()
-  /** Splits in flight, each with a function that ends its wait for PD. */
+  /** Splits in flight. Each value is a function that cancels the wait for PD's AskSplit response. */
   readonly #splitting = new Map<RegionId, () => void>()
   readonly #stalePeers: StalePeerChecker
   #heartbeatTimer: Timer | undefined
@@ -137,7 +144,7 @@ export class PdWorker {
 
   /** Sends a heartbeat for every region that this store leads. Resolves when each has been delivered or has failed. */
   async reportAll(): Promise<void> {
-    // These would be reported twice.
+    // Drop the pending heartbeats, so that those regions are not reported twice.
     this.#changed.clear()
     await Promise.all([...this.#deps.store.replicas.values()].map((replica) => this.#report(replica)))
   }
@@ -262,7 +269,10 @@ export class PdWorker {
     }
   }
 
-  /** Proposes a conf change unless it would make the region unavailable. PD learns of a failed store later than the leader does. */
+  /**
+   * Proposes a conf change unless it would cost the region its quorum. PD cannot ensure that, because it learns of a
+   * failed store later than the leader does.
+   */
   async #changePeers(replica: Replica, changes: readonly PeerConfChange[]): Promise<void> {
     const { clock } = this.#deps
     const { region, meta, members } = replica
@@ -271,7 +281,8 @@ export class PdWorker {
       throw new PeerChangeError(region, `peer ${meta.id} is the leader; transfer the leadership first`)
     }
     const startedAt = clock.now()
-    // A sole voter may add a second one directly, which cannot respond before it exists.
+    // A sole voter may add a second voter directly. The new peer is exempt from the health check, because it does not
+    // exist yet.
     const isExempt = (id: PeerId) => isSoleVoter(region, meta) && !region.peers.some((peer) => peer.id === id)
     const hasQuorum = () =>
       isMajority(after, ({ id }) => isExempt(id) || members.isHealthy(id, startedAt - responsiveWindowMs))
@@ -292,7 +303,7 @@ export class PdWorker {
   async #transferLeader(replica: Replica, to: PeerId): Promise<void> {
     const { clock } = this.#deps
     const deadline = clock.now() + maxCatchUpMs
-    // The leader may not know that the target is back, because the region is hibernating or a message was lost.
+    // The leader may not know that the target has recovered, because the region is hibernating or a message was lost.
     if (!isTransferReady(replica, to)) replica.hibernation.wakeUpPeer(to)
     while (!isTransferReady(replica, to)) {
       if (this.#isClosed || !replica.isLeader || clock.now() >= deadline) return

@@ -62,13 +62,16 @@ export class RegionStats {
     this.#recordSize.set(replica, { sizeBytes, keyCount, atBytesWritten, regionVersion, restoredEpoch })
   }
 
-  /** Bytes written since the size was measured; `undefined` when the size has to be measured first. */
+  /** Bytes written since the size was measured, or `undefined` if there is no valid measurement. */
   grownBytes(replica: RegionStatsSource): number | undefined {
     const measurement = this.#measurementOf(replica)
     return measurement && replica.bytesWritten - measurement.atBytesWritten
   }
 
-  /** Restarts the interval, because the previous leader has already reported what the replica wrote as a follower. */
+  /**
+   * Restarts the reporting interval, because the previous leader has already reported the writes that this replica
+   * applied as a follower.
+   */
   onBecomeLeader(replica: RegionStatsSource): void {
     this.#intervals.delete(replica)
   }

@@ -6,10 +6,13 @@ export interface SplitCheckOptions {
   /** `coprocessor.region-split-size`: target size of the regions that a split produces. */
   readonly splitBytes: number
   /**
-   * `coprocessor.region-max-size`: smaller regions are not split. The last region of a split may also be this large.
+   * `coprocessor.region-max-size`: size at which a region is split. The last region of a split may also be this large.
    */
   readonly maxBytes: number
-  /** `coprocessor.region-split-keys` and `region-max-keys`: the same two limits, as numbers of keys. */
+  /**
+   * `coprocessor.region-split-keys` and `region-max-keys`: the equivalents of `splitBytes` and `maxBytes`, as key
+   * counts.
+   */
   readonly splitKeys: number
   readonly maxKeys: number
   /** `coprocessor.batch-split-limit`: maximum number of split keys in one split. */
@@ -101,8 +104,8 @@ function chooseSplitKeys(
     kept.pop()
   }
   const keys: Uint8Array[] = []
-  // A region may start between two versions of a key, because a boundary can be any bytes. The truncated key then
-  // sorts before the region.
+  // Skip keys that are not past the previous boundary. A region may start between two versions of a key, because a
+  // boundary can be any bytes; without its timestamp, that key sorts before the region.
   for (const { key } of kept) if (compareBytes(key, keys.at(-1) ?? startKey) > 0) keys.push(key)
   return keys
 }

@@ -18,15 +18,17 @@ export interface StalePeerCheckerOptions {
 }
 
 /**
- * Finds replicas whose peer was removed while they were unreachable. Such a replica holds back the store's resolved
- * timestamp, so at every check a leaderless replica contacts the other peers, which know of a removal or a merge.
- * Because those may be gone too, PD is queried after `maxLeaderMissingMs`, and the replica is destroyed if the region
- * has a newer epoch without its peer.
+ * Finds stale peers: replicas that were removed from their region while they were unreachable. A stale peer holds back
+ * the store's resolved timestamp.
+ *
+ * At every check, each leaderless replica contacts the other peers, which would report a removal or a merge. Those
+ * peers may be gone too, so after `maxLeaderMissingMs` the checker queries PD. It destroys the replica if the region
+ * has a newer epoch without that peer.
  */
 export class StalePeerChecker {
   readonly #deps: StalePeerCheckerDeps
   readonly #options: StalePeerCheckerOptions
-  /** Regions without a leader at the last check, and the time of the check that first found them so. */
+  /** Regions that had no leader at the last check, and when each was first seen without one. */
   #leaderless = new Map<RegionId, Instant>()
   #timer: Timer | undefined
   #isClosed = false

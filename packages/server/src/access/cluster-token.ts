@@ -1,11 +1,12 @@
 import { type Clock, type ClusterRecords, checkArgument, type Instant, is, type Random, sleep } from '@stratakv/core'
 
 /**
- * PD record that holds the cluster token. Any client that can read it can already read all data through the same port.
+ * Name of the PD record that holds the cluster token. This leaks nothing: a client that can read the record can also
+ * read all data.
  */
 const recordName = 'stratakv/dashboard-token'
 
-/** The token has 128 bits, so it cannot be guessed. */
+/** Token length in 32-bit words (128 bits). */
 const tokenWordCount = 4
 
 /** How long the token is cached. A replaced token stays valid for at most this long. */

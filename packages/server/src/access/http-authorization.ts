@@ -18,7 +18,7 @@ export interface HttpClaims {
  */
 export type Credential = 'nothing' | 'token' | 'certificate' | 'other-certificate'
 
-/** How a port is protected. */
+/** The access policy of an HTTP port. */
 export interface PortAccess {
   /** True if callers need no credential, usually because the port listens on loopback only. */
   readonly allowsAnonymous: boolean
@@ -79,7 +79,10 @@ const unauthenticated: HttpRejection = {
     'dashboard.access = "open" disables authentication on this port',
 }
 
-/** Content types that a web page may send to another site without its consent (Fetch standard, CORS-safelisted request headers). */
+/**
+ * Content types that a web page can send cross-site without a CORS preflight (Fetch standard, CORS-safelisted request
+ * headers).
+ */
 const formType = /^(application\/x-www-form-urlencoded|multipart\/form-data|text\/plain)\b/i
 
 /** Returns the rejection reason if the request is, or may be, a cross-site request. */
@@ -109,7 +112,9 @@ function crossSiteReason({ method, path, headers }: HttpClaims): string | undefi
  */
 const privateName = /^[^.]+$|\.(localhost|local|internal|svc)$/
 
-/** Numeric addresses are safe: DNS rebinding needs a host name. */
+/**
+ * Checks the Host header against DNS rebinding. IP addresses are always trusted, because the attack needs a host name.
+ */
 function isOwnHost(host: string, hostNames: ReadonlySet<string>): boolean {
   if (!URL.canParse(`http://${host}`)) return false
   const { hostname } = new URL(`http://${host}`)

@@ -17,7 +17,8 @@ interface AudienceRule {
 }
 
 /**
- * The first rule that matches applies. TiKV's own list of open paths is in src/server/status_server/mod.rs of v6.1.0.
+ * The first rule that matches applies. TiKV's list of unauthenticated paths is in src/server/status_server/mod.rs of
+ * v6.1.0.
  */
 const rules: readonly AudienceRule[] = [
   { path: /^\/(status|metrics|config)$/, isMutation: false, audience: 'scrapers' },

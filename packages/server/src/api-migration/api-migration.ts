@@ -67,8 +67,8 @@ interface CopySession {
 }
 
 /**
- * One store's side of the API V1 to V2 migration: it serves clients of both versions and copies the keys of its
- * regions.
+ * Store-side state of the API V1 to V2 migration. It serves clients of both versions and copies the keys of the regions
+ * that it leads.
  */
 export class ApiMigration implements MigratingStore {
   /** Serves all raw requests of the store. */
@@ -119,8 +119,8 @@ export class ApiMigration implements MigratingStore {
     // A newer state may have been entered during any await.
     if (this.#step !== state.step) return
     await this.#gate.enter(state)
-    // The gate counts neither transactions nor requests from before the migration. The scan for blockers must see
-    // their writes.
+    // The router does not track transactions or requests that started before the migration, but the scan for blocking
+    // keys must see their writes.
     if (phase === 'preparing') await this.#deps.awaitWritesInFlight()
     if (!hasCopies && this.#step === state.step) await this.#endCopying()
   }

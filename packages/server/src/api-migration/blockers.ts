@@ -7,10 +7,11 @@ const validColumnFamily = is.oneOf('lock', 'write')
 const validPair = is.having<StoredPair>({ key: is.bytes, value: is.bytes })
 
 /**
- * What a stored pair of column family `lock` or `write` means for the migration to API V2:
- * - `tidb`: a record of TiDB, which stays readable;
- * - `empty`: a record without data, such as the rollback of a transaction that the migration has rejected;
- * - `blocker`: data of another transaction or of a raw client, which no client of API V2 could read.
+ * Classifies a key-value pair of the `lock` or `write` CF for the migration to API V2:
+ * - `tidb`: a TiDB record, which stays readable;
+ * - `empty`: a record without data, such as the rollback record of a transaction that was rejected during the
+ *   migration;
+ * - `blocker`: TxnKV or RawKV data that API V2 clients could not read, which blocks the migration.
  */
 export function txnRecordKindOf(cf: 'lock' | 'write', pair: StoredPair): 'tidb' | 'empty' | 'blocker' {
   checkArgument('cf', cf, validColumnFamily)
@@ -28,7 +29,9 @@ export function txnRecordKindOf(cf: 'lock' | 'write', pair: StoredPair): 'tidb' 
   }
 }
 
-/** True when a key of column family `default` holds a value of a transaction: its user key has a lock or a write record. */
+/**
+ * True if a key in the `default` CF holds a transactional value, that is, its user key has a lock or a write record.
+ */
 export async function isTxnValue(snapshot: EngineReader, key: Uint8Array): Promise<boolean> {
   if (!isVersionKey(key)) return false
   return withReader(snapshot, undefined, function* (reader) {
@@ -40,8 +43,9 @@ export async function isTxnValue(snapshot: EngineReader, key: Uint8Array): Promi
 }
 
 /**
- * Finds the keys that the migration would make unreadable, in the first part of `range`, up to the returned `end`. All
- * column families are read from one snapshot, because a commit can turn a lock into a write record at any time.
+ * Scans one page of `range` for keys that the migration would make unreadable. The returned `end` is where the page
+ * ends. All column families are read from one snapshot, because a commit can turn a lock into a write record at any
+ * time.
  */
 export async function findBlockers(
   snapshot: EngineReader,

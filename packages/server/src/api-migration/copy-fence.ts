@@ -13,7 +13,7 @@ export interface CopyFenceDeps {
 }
 
 /**
- * A fence is valid for one term and epoch version of its region: under any other, a different store may have raised it.
+ * The term and epoch version for which a fence is valid. After either changes, another store may have raised the fence.
  */
 interface Leadership {
   readonly term: Term
@@ -23,9 +23,11 @@ interface Leadership {
 const versions = v2().rawVersions!
 
 /**
- * The commands with which stores write copies. A former leader's copy may still be on the network when the new leader
- * compares the key, and would then restore an old value. So the new leader first sends a `batchDelete`, which raises
- * the fence: older copies are rejected from then on.
+ * Returns the raw handler through which stores write the API V2 copies of API V1 keys.
+ *
+ * A write from a former leader may still be in flight when the new leader verifies the key, and would then restore an
+ * old value. To prevent this, each region has a fence timestamp below which copies are rejected. The new leader raises
+ * the fence by sending a `batchDelete` first.
  */
 export function fencedCopies({ kv, placementDriver, rawStored, awaitWritesInFlight }: CopyFenceDeps): RawRequests {
   const fences = new Map<RegionId, Leadership & { readonly timestamp: Timestamp }>()

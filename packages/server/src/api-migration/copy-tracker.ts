@@ -16,9 +16,9 @@ const emptyRange: KeyRange = { start: Uint8Array.of(0), end: Uint8Array.of(0) }
 const maxDirtyKeys = 200_000
 
 /**
- * Tracks, for the regions that this store leads, which API V1 raw keys still have to be compared with their copies and
- * which were written since (dirty keys). On becoming leader, the store compares the whole region. All methods are
- * synchronous.
+ * Tracks the progress of copying API V1 raw keys to their API V2 keys in the regions that this store leads: the ranges
+ * already compared with their copies, and the keys written after the comparison (dirty keys). A new leader compares the
+ * whole region again. All methods are synchronous.
  */
 export class CopyTracker implements RegionObserver {
   readonly #led = new Set<RegionId>()

@@ -42,9 +42,9 @@ export async function effectiveVersion(
 }
 
 /**
- * Validates requests against the cluster's current API version. Raw commands are routed separately, because their data
- * encoding changes too: see `RawGate`. During the migration, transactional writes that API V2 could not read are
- * rejected.
+ * Returns an `ApiVersion` that validates requests against the cluster's current version, switching to V2 when the
+ * migration commits. During the migration, it rejects transactional writes that API V2 could not read. Raw commands are
+ * routed by `RawGate` instead, because their data encoding changes too.
  */
 export function switchedVersion(
   configured: ApiVersion,
@@ -68,19 +68,26 @@ export function switchedVersion(
   }
 }
 
-/** During the migration, a range deletion outside TiDB's keys could remove copies. @throws TxnDuringMigrationError */
+/**
+ * Rejects a range deletion outside TiDB's keys during the migration, because it could delete the API V2 copies. @throws
+ * TxnDuringMigrationError
+ */
 export function checkRangeDeletion(range: KeyRange): void {
   if (rangeModeOf(range) !== 'tidb') throw new TxnDuringMigrationError('a range deletion', range.start)
 }
 
-/** The source version of the migration. A store that is already on API V2 only deletes the old data. */
+/**
+ * Returns the API version that the cluster migrates from. A store already configured for API V2 needs it only to delete
+ * the old data.
+ */
 export function formerVersion(configured: ApiVersion): ApiVersion {
   return configured.name === 'V2' ? v1() : configured
 }
 
 /**
- * The API version that GC uses. During a migration, old raw keys are stored among API V2 versions and could be mistaken
- * for them. Until it finishes, GC therefore handles only transactional data, which both versions encode identically.
+ * Returns the API version that GC uses. Until a migration finishes, API V1 raw keys are interleaved with API V2 MVCC
+ * versions and could be mistaken for them, so GC handles only transactional data, which both API versions encode
+ * identically.
  */
 export function gcApiVersion(
   configured: ApiVersion,

@@ -34,7 +34,7 @@ export class NonDefaultKeyspaceError extends StrataError {
   }
 }
 
-/** Another store sent this request for a migration that is no longer copying. */
+/** Another store sent an internal request for a migration that is past its copy phase. */
 export class MigrationEndedError extends StrataError {
   readonly code = 'API_MIGRATION_ENDED'
   readonly migrationId: number
@@ -56,10 +56,15 @@ export class TxnDuringMigrationError extends StrataError {
   }
 }
 
-/** A copy was read before a leader change. Its sender reads the key again and retries. */
+/**
+ * A migration write carries a value that was read before a leader or epoch change. The sender reads the key again and
+ * retries.
+ */
 export class StaleCopyError extends StrataError {
   readonly code = 'API_MIGRATION_STALE_COPY'
   constructor(regionId: number) {
-    super(`a copy for region ${regionId} predates a leader change, split or merge, and will be retried`)
+    super(
+      `region ${regionId}: stale API V2 migration write (the leader or epoch changed after the keys were read); retrying`,
+    )
   }
 }

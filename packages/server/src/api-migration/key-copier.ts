@@ -58,7 +58,7 @@ export class KeyCopier {
     this.#deps = deps
   }
 
-  /** Copies some keys. Resolves to false if there was nothing to do. Calls must not overlap. */
+  /** Copies one batch of keys. Resolves to false if there was nothing to do. Calls must not overlap. */
   async work(): Promise<boolean> {
     const { tracker, ledRegions } = this.#deps
     const hasCopied = await this.#copyChanged(tracker.takeChanged(dirtyBatchSize))
@@ -104,7 +104,9 @@ export class KeyCopier {
     }
   }
 
-  /** Compares the first keys of a range with their copies, and writes the copies that differ. */
+  /**
+   * Compares one page of keys at the start of `range` with their API V2 copies, and rewrites the copies that differ.
+   */
   async #compare(region: Region, range: KeyRange): Promise<void> {
     const { kv, tracker, placementDriver, client } = this.#deps
     if (tracker.beginComparing(range) === 'first') {
@@ -160,8 +162,8 @@ export class KeyCopier {
   }
 
   /**
-   * The previous leader may have crashed with copies in flight. One that arrived after the comparison could shadow a
-   * verified copy, so this raises the fence of every destination region: see `fencedCopies`.
+   * Raises the fence of every destination region (see `fencedCopies`). The previous leader may have crashed with writes
+   * in flight, and a write that arrived after the comparison could shadow a verified copy.
    */
   async #fenceDelayedCopies(range: KeyRange): Promise<void> {
     const { placementDriver, client } = this.#deps
@@ -170,7 +172,7 @@ export class KeyCopier {
     const starts = regions.map(({ region }) =>
       compareBytes(region.startKey, destination.start) > 0 ? region.startKey : destination.start,
     )
-    // These keys are one byte too long to match any copy.
+    // The appended byte ensures that these keys match no copy, so nothing is actually deleted.
     await client.batchDelete(starts.map((start) => concatBytes(start, Uint8Array.of(0))))
   }
 

@@ -39,7 +39,7 @@ export interface MigratingStore {
    * do. Calls do not overlap, and start only after all stores have applied the state.
    */
   work(phase: MigrationPhase): Promise<'worked' | 'idle'>
-  /** The ranges in which the work is done. */
+  /** Returns the ranges in which the phase's work is complete. */
   done(phase: MigrationPhase): readonly KeyRange[]
   report(): Omit<StoreReport, 'step' | 'done'>
 }
@@ -63,7 +63,9 @@ export interface MigrationRunnerOptions {
   readonly activePollIntervalMs: number
   /** Poll interval while raw requests are blocked for the commit. */
   readonly commitPollIntervalMs: number
-  /** A commit that takes longer is aborted. Must be less than the time for which raw requests can be blocked. */
+  /**
+   * Timeout after which a commit is aborted. Must be less than the maximum time for which raw requests can be blocked.
+   */
   readonly commitTimeoutMs: number
   /** Delay before retrying after a failure. */
   readonly retryDelayMs: number
@@ -82,12 +84,13 @@ const pauseFactor = 2
 
 const maxCloseWaitMs = 500
 
-/** A report is written at most this often, unless the step has changed or requests are blocked. */
+/** Minimum interval between reports to PD. It does not apply after a step change or while requests are blocked. */
 const reportIntervalMs = 1000
 
 /**
  * Polls the migration state in PD and applies it to the store. Every store also checks whether the current step is
- * complete and, if so, writes the next state with a compare-and-swap. There is therefore no coordinator to fail.
+ * complete and, if so, writes the next state with a compare-and-swap. The migration thus has no coordinator, and no
+ * single point of failure.
  */
 export class MigrationRunner {
   readonly #deps: MigrationRunnerDeps
@@ -125,7 +128,10 @@ export class MigrationRunner {
     this.#schedulePoll()
   }
 
-  /** Waits briefly for the running work, and not for a poll: a call to PD can take many seconds to fail. Idempotent. */
+  /**
+   * Waits briefly for the running batch. It does not wait for a poll, because a call to PD can take many seconds to
+   * fail. Idempotent.
+   */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#timer?.cancel()
@@ -203,8 +209,8 @@ export class MigrationRunner {
   }
 
   /**
-   * Applies a new state. Work under the old state finishes first, because reporting the new step asserts that none is
-   * running.
+   * Applies a new state. The running batch finishes first, because reporting the new step promises that no work of the
+   * old step is running.
    */
   async #enter(state: MigrationState): Promise<void> {
     const { clock, store, onState } = this.#deps
@@ -256,7 +262,7 @@ export class MigrationRunner {
     }
   }
 
-  /** Resolves after this time, or as soon as the state changes. */
+  /** Resolves after `pauseMs`, or as soon as the state changes. */
   #pause(pauseMs: number): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.#deps.clock.after(pauseMs, resolve)

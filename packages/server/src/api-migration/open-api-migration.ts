@@ -21,7 +21,7 @@ export interface OpenApiMigrationDeps
   readonly createClient: (options: ClientOptions) => { get(): Pick<TikvClient, 'raw'>; close(): Promise<void> }
 }
 
-/** A copy batch of this size is one write to the Raft log. */
+/** Maximum size of a batch of copied keys. Each batch becomes one Raft log entry. */
 const maxCopyBatchBytes = KiB(256)
 
 /** The interface through which the rest of the node uses the API V1 to V2 migration. */

@@ -6,15 +6,15 @@ import { parseInternalRequest } from './internal-request.ts'
 
 /** The raw request handlers used during the migration from API V1 to API V2. */
 export interface RawServers {
-  /** The commands of the source version. */
+  /** Handles requests in the source API version (V1 or V1TTL). */
   readonly v1: RawRequests
   /** Reads and writes stored bytes without encoding, for stores that copy keys. */
   readonly stored: RawRequests
-  /** The API V1 commands with the copies hidden, for clients. */
+  /** Handles API V1 client requests and hides the API V2 copies from them. */
   readonly v1WithoutCopies: RawRequests
   /** Serves API V2 requests from API V1 data. */
   readonly v2OnV1: RawRequests
-  /** The commands of API V2. */
+  /** Handles API V2 requests after the commit. */
   readonly v2: RawRequests
 }
 

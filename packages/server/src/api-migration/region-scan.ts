@@ -1,6 +1,6 @@
 import { type ColumnFamily, type EngineReader, emptyBytes, isPromise, type KeyRange, KiB } from '@stratakv/core'
 
-/** A stored pair of API V1. */
+/** A key-value pair as stored in the engine. */
 export interface StoredPair {
   readonly key: Uint8Array
   readonly value: Uint8Array
@@ -12,11 +12,14 @@ export interface StoredPage {
   readonly end: Uint8Array
 }
 
-/** Each page costs five requests, so small pages are slow, while large pages block the event loop for too long. */
+/**
+ * Maximum number of keys per page. Each page costs five requests, so small pages are slow, while large pages block the
+ * event loop for too long.
+ */
 const maxPageSize = 1000
 const maxPageBytes = KiB(256)
 
-/** Reads the first pairs of a range from one column family. */
+/** Reads one page of key-value pairs from the start of a range. */
 export async function readPage(
   snapshot: EngineReader,
   { start, end }: KeyRange,

@@ -48,7 +48,8 @@ export class RegionTasks {
   }
 
   /**
-   * Deletes the API V1 raw keys in the first part of `range`, which must be within the region. Resolves to that part.
+   * Deletes one page of API V1 raw keys from the start of `range`, which must be within the region. Resolves to the
+   * range that was processed.
    */
   async removeOldKeys({ id, epoch }: Region, range: KeyRange): Promise<KeyRange> {
     const { kv } = this.#deps

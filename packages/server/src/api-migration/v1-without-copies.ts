@@ -11,14 +11,14 @@ export interface V1WithoutCopiesDeps {
 }
 
 /**
- * The API V1 raw commands while API V2 copies are stored among the keys. Clients can neither see nor modify the copies.
- * They also cannot write data that could not be migrated: keys with a prefix reserved for API V2 or TiDB, and column
- * families other than `default`.
+ * Creates the handler for API V1 raw requests during the migration, when the API V2 copies are stored among the API V1
+ * keys. Clients can neither see nor modify the copies. They also cannot write data that could not be migrated: keys
+ * with a prefix reserved for API V2 or TiDB, and column families other than `default`.
  */
 export function v1WithoutCopies({ v1, kv, regionById }: V1WithoutCopiesDeps): RawRequests {
   /**
-   * Runs `serve` on the parts of a range that are within the region and contain no copies. Regions without copies,
-   * which are nearly all, are served normally.
+   * Runs `serve` on the subranges of `range` that are within the region and contain no copies. Nearly all regions have
+   * no copies, and use `serveNormally`.
    */
   const inParts = <T>(
     { kv: context }: RequestContext,

@@ -31,9 +31,9 @@ const version = v2()
 const kind: CommandKind = 'raw'
 
 /**
- * Serves the API V2 raw commands from API V1 data. A key's API V2 encoding and its API V1 data are in different
- * regions, so every request is forwarded. Only keyspace `DEFAULT` exists. A TTL is rejected unless the source version
- * supports it.
+ * Creates the handler that serves API V2 raw requests from API V1 data. A key's API V2 encoding and its API V1 data are
+ * in different regions, so every request is forwarded. Only keyspace `DEFAULT` exists. A TTL is rejected unless the
+ * source version supports it.
  */
 export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
   /** Validates the request as API V2 does, and returns its keys in API V1 form. */

@@ -104,7 +104,7 @@ async function handleDownload(cluster: NodeClusterAccess, { query, signal }: Htt
   return { status: 200, contentType: 'application/zip', body, headers }
 }
 
-/** Skips profiles that were deleted in the meantime. */
+/** Fetches each target's profile, skipping profiles that were deleted after they were listed. */
 async function* dataOf(cluster: NodeClusterAccess, targets: readonly TargetProfile[], signal?: AbortSignal) {
   for (const target of targets) {
     const { status, body } = await targetData(cluster, target, signal)

@@ -19,7 +19,7 @@ export async function clusterStores(cluster: ClusterAccess, signal?: AbortSignal
   return (stores ?? []).map(({ store }) => store).filter((store) => store.state_name !== 'Tombstone')
 }
 
-/** Fetches the profile list of every store, omitting stores that keep no profiles of their own. */
+/** Fetches the profile list of every store, omitting stores that do not store profiles (HTTP 501). */
 export async function listedStores(
   cluster: ClusterAccess,
   { begin, end }: SecondsRange,
@@ -42,7 +42,7 @@ export async function listedStores(
   return listed.filter((store) => store !== undefined)
 }
 
-/** The data of a profile: a gzipped message of pprof's profile.proto, or text for `goroutine`. */
+/** Fetches a profile from its store: a gzipped pprof message (profile.proto), or plain text for `goroutine`. */
 export function targetData(
   cluster: ClusterAccess,
   { kind, ts, store }: Pick<TargetProfile, 'kind' | 'ts' | 'store'>,

@@ -20,20 +20,20 @@ export interface ListedStore {
 
 /** The profile of one kind, store and interval, with all threads combined. */
 export interface TargetProfile {
-  /** When the interval began, Unix seconds. */
+  /** Start of the interval, in Unix seconds. */
   readonly ts: number
   readonly seconds: number
   readonly kind: TargetKind
   readonly store: Pick<ListedStore, 'id' | 'address'>
-  /** Why there is no data; empty if there is. */
+  /** The reason why the profile has no data; empty on success. */
   readonly error: string
 }
 
 const hourMs = 3_600_000
 
 /**
- * Lists the profiles of all stores by interval. An unreachable store is reported as failed in every interval that other
- * stores have.
+ * Lists the profiles of all stores by interval. An unreachable store is reported as failed for every interval in which
+ * another store has a profile.
  *
  * @returns profiles sorted newest first, then by store address
  */

@@ -28,7 +28,7 @@ function keyOf(name: ConfigKeyName): ConfigKey<unknown> {
   return configKeys[name] as ConfigKey<unknown>
 }
 
-/** Does not use `in`, which would accept inherited names: a file may have a key called `constructor`. */
+/** Avoids the `in` operator, which would accept inherited property names such as `constructor`. */
 function isKnown(key: string): key is ConfigKeyName {
   return Object.hasOwn(configKeys, key)
 }
@@ -86,7 +86,9 @@ export function completeConfig(given: Partial<Config>): Config {
 /** Also matches security settings in the wrong section, which would otherwise leave TLS off with only a warning. */
 const securityKey = /(^|\.)(security(\.|$)|(ca|cacert|cert|key)-path$|cert-allowed-cn$)/i
 
-/** Security settings of TiKV and PD that are not implemented, with the values that request no protection. */
+/**
+ * Unimplemented TiKV and PD security settings, mapped to the values that disable them. Only those values are accepted.
+ */
 const securityOffValues: ReadonlyMap<string, readonly unknown[]> = new Map([
   ['security.cacert-path', ['']],
   ['security.redact-info-log', [false, 'off']],
@@ -214,12 +216,12 @@ export function publicConfig(config: Config): Record<string, unknown> {
   return nested({ ...config, ...Object.fromEntries(secrets.map((name) => [name, '******'])) })
 }
 
-/** The configuration as a TOML file, with its secrets. */
+/** Formats the config as TOML, including secrets. */
 export function configToml(config: Config): string {
   return stringifyToml(showConfig(config))
 }
 
-/** Name, default and meaning of every key, for `stratakv config` and the docs. */
+/** Returns the name, default and description of every key, for `stratakv config` and the docs. */
 export function describeKeys(): readonly { readonly key: string; readonly default: string; readonly doc: string }[] {
   return names.map((name) => ({
     key: name,

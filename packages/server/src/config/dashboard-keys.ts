@@ -1,7 +1,7 @@
 import { ConfigValueError } from './errors.ts'
 import { type ConfigKey, duration, flag, hostNames, oneOf } from './key-types.ts'
 
-/** A shorter token could be guessed. */
+/** Minimum length of `dashboard.token`, so that it cannot be guessed. */
 const minTokenLength = 16
 
 const token: ConfigKey<string> = {

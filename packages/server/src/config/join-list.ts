@@ -34,9 +34,9 @@ export async function nodeConfig(given: Partial<Config>): Promise<Config> {
 }
 
 /**
- * Completes the config of a node from the shared `embedded-pd.join` list, so that the same command works on every
- * machine. It finds the node's own address in the list and makes the node listen where the others can reach it.
- * Configured addresses are kept unless they are loopback addresses.
+ * Derives a node's listen and advertise addresses from the shared `embedded-pd.join` list, so that the same command
+ * works on every machine. It finds the node's own address in the list and makes the node listen on an address that the
+ * other nodes can reach. Configured addresses are kept unless they are loopback addresses.
  *
  * A node listed by host name listens on all interfaces, because a name can resolve to several of them, or locally to a
  * loopback address.
@@ -72,8 +72,7 @@ export async function joinedConfig(config: Config, machine: MachineAddresses): P
 }
 
 /**
- * Makes the status port reachable for the other nodes, whose dashboards show this node too. Privileged endpoints then
- * require the token.
+ * Exposes the status port to the other nodes, whose dashboards query it. Privileged endpoints then require the token.
  */
 function reachableStatusConfig(config: Config, host: string, listenHost: string): Partial<Config> {
   const status = config['server.status-addr']

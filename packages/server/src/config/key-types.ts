@@ -45,7 +45,10 @@ export function optionalPath(
   }
 }
 
-/** Connections are made by URL, so a host such as `10.0.0.1.5` could never be reached. */
+/**
+ * The address must also be valid in a URL, because connections are opened by URL. This rejects hosts such as
+ * `10.0.0.1.5`.
+ */
 function isAddress(value: unknown): value is string {
   return typeof value === 'string' && parseAddress(value) !== undefined && URL.canParse(`http://${value}`)
 }

@@ -42,7 +42,7 @@ export class ConfigNotSavedError extends StrataError {
   readonly code = 'SERVER_CONFIG_NOT_SAVED'
 }
 
-/** New values of keys, in the form in which the configuration file has them. */
+/** New values by key, formatted as in the config file. */
 export type ConfigChanges = ReadonlyMap<ConfigKeyName, unknown>
 
 /** Writes changes into the configuration file. */
@@ -86,7 +86,7 @@ export class LiveConfig {
    * Reloads the config file and applies its online keys. Other keys keep their values until the next restart.
    *
    * @returns the keys whose values in the file still differ from the running config
-   * @throws ConfigChangeError if there is no file, or an error of {@link LoadConfig}; nothing is changed then
+   * @throws ConfigChangeError if there is no file, or an error of {@link LoadConfig}; the config is then unchanged
    */
   async reload(): Promise<ConfigKeyName[]> {
     if (this.#load === undefined) throw new ConfigChangeError('this node has no configuration file')

@@ -8,8 +8,8 @@ type Options = typeof placementOptions
 const limit = placementOptions.leaderScheduleLimit
 
 /**
- * The default is `auto` instead of PD's 4: with `leader-balance = "adaptive"`, only an explicitly configured limit
- * applies.
+ * Defaults to `auto` instead of PD's 4, because `leader-balance = "adaptive"` applies a limit only if one is set
+ * explicitly.
  */
 const leaderScheduleLimit: ConfigKey<number | 'auto'> = {
   default: 'auto',

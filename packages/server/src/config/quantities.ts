@@ -3,7 +3,10 @@ import { checkArgument, is } from '@stratakv/core'
 // Any number is accepted here, so that config validation can report an out-of-range value with its key.
 const quantity = is.satisfying('a number', (value) => typeof value === 'number')
 
-/** TiKV's size units, all powers of 1024, with or without the `i`. `B` is last, because every other name ends in it too. */
+/**
+ * TiKV's size units, all powers of 1024, with or without the `i`. `B` is matched last, because it is a suffix of all
+ * the other units.
+ */
 const sizeUnits: readonly (readonly [string, number])[] = [
   ['PiB', 1024 ** 5],
   ['TiB', 1024 ** 4],
@@ -31,7 +34,7 @@ export function parseSize(text: string): number | undefined {
   return Number.isSafeInteger(bytes) ? bytes : undefined
 }
 
-/** Formats a size with the largest unit that is exact, as TiKV's `/config` does. */
+/** Formats a size in the largest unit that divides it evenly, as TiKV's `/config` does. */
 export function formatSize(bytes: number): string {
   checkArgument('bytes', bytes, quantity)
   for (const [name, factor] of sizeUnits) {

@@ -91,21 +91,24 @@ export interface DataDirectory {
   readonly profilesPath: string
   /** A file that may be missing. */
   readonly historyPath: string
-  /** The cluster that the data belongs to; `undefined` before the first `claim`. */
+  /** The cluster that the data belongs to; `undefined` until `bindToCluster` is first called. */
   readonly clusterId: ClusterId | undefined
-  /** Directories that must exist, according to the marker. */
+  /** Names of the subdirectories that must exist, according to the marker. */
   readonly parts: readonly string[]
-  /** Records the required directories in the marker. They must already be durable. Durable on return. */
+  /** Durably records the required subdirectories in the marker. The subdirectories must already be durable. */
   setParts(parts: readonly string[]): Promise<void>
-  /** Writes cluster id, directories and this version into the marker. Call it once the whole node is open. Durable on return. */
+  /**
+   * Durably records the cluster id, the required subdirectories and the software version in the marker. Call it once
+   * the node is fully open.
+   */
   claim(clusterId: ClusterId, parts: readonly string[]): Promise<void>
   release(): Promise<void>
 }
 
 /**
  * Opens or creates a data directory, locks it, and upgrades an older format. The lock is acquired before anything is
- * written. The marker is written first, so a directory without one is either empty or not a data directory. Both are
- * durable on return. A rejected directory is left unchanged.
+ * written. The marker is written first, so a directory without one is either empty or not a data directory. The
+ * directory and its marker are durable on return. A rejected directory is left unchanged.
  *
  * @throws DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, MarkerCorruptionError,
  * EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterError, MetadataCorruptionError, FileIoError

@@ -36,7 +36,7 @@ export class DataDirectoryTooNewError extends StrataError {
   }
 }
 
-/** The directory holds files, but not those of a StrataKV node. */
+/** The directory is not empty and is not a StrataKV data directory. */
 export class ForeignDataDirectoryError extends StrataError {
   readonly code = 'SERVER_FOREIGN_DATA_DIRECTORY'
   readonly directory: string

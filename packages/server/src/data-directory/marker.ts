@@ -13,7 +13,7 @@ const product = 'stratakv'
  * The current format version. It is incremented when older versions would misread or corrupt what this version writes.
  */
 export const formatVersion = 3
-/** From this format on every marker ends in a checksum. Future formats must keep this. */
+/** First format version whose marker ends with a checksum. Future formats must keep the checksum. */
 const checksummedSince = 2
 /** Maximum size of a marker that any version may write. Only this much of the file is read. */
 const maxMarkerBytes = 4096
@@ -41,7 +41,7 @@ export type MarkerReading =
   | { readonly kind: 'foreign' }
   | { readonly kind: 'corrupted'; readonly reason: string }
 
-/** Directories of a node of format 1 or 2, after its first start. */
+/** Required subdirectories implied by formats 1 and 2, whose markers do not list them. */
 const partsBefore3 = ['kv', 'pd'] as const
 
 /** Encodes a marker of format 2 or later as one line, including the newline. */
@@ -114,7 +114,7 @@ export async function readMarker(fs: FileSystem, directory: string): Promise<Mar
   }
 }
 
-/** Replaces the marker. Durable on return. After a crash either the old or the new marker is there, complete. */
+/** Atomically and durably replaces the marker. */
 export async function writeMarker(fs: FileSystem, directory: string, marker: Marker): Promise<void> {
   const temporary = `${directory}/${newMarkerName}`
   const file = await fs.open(temporary, 'create')

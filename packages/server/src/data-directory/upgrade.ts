@@ -25,7 +25,7 @@ export interface UpgradeStep {
   run(context: UpgradeContext, marker: Marker): Promise<Marker>
 }
 
-/** All upgrade steps in order, without a gap, up to the newest format. A step never changes once it was released. */
+/** All upgrade steps in order, up to the newest format. A released step must never change. */
 export const upgradeSteps: readonly UpgradeStep[] = [
   {
     from: 1,
@@ -43,8 +43,8 @@ export const upgradeSteps: readonly UpgradeStep[] = [
 ]
 
 /**
- * Upgrades the directory to the newest format, step by step. Each step is durable before the next begins, so after a crash the next start
- * continues. Resolves to the new marker.
+ * Upgrades the directory to the newest format, step by step. Each step is durable before the next begins, so an upgrade
+ * interrupted by a crash resumes at the next startup. Resolves to the new marker.
  */
 export async function upgradeDirectory(
   deps: UpgradeDeps,

@@ -25,7 +25,7 @@ interface DataCapabilities {
 
 const root = '/dashboard/api/data/'
 
-/** Keeps requests to a leaderless region from hanging forever. */
+/** Timeout of a Data page request, so that a request to a leaderless region does not hang. */
 const requestTimeoutMs = 10_000
 
 /**

@@ -3,13 +3,13 @@ import { DataRequestError } from './errors.ts'
 
 /** The target of a Data page request. */
 export interface DataRequest {
-  /** `raw`: plain keys. `txn`: keys of transactions. */
+  /** Selects RawKV (`raw`) or transactional (`txn`) data. */
   readonly mode: 'raw' | 'txn'
   /** `undefined` selects the node's default keyspace, or none with API V1. */
   readonly keyspace: string | undefined
 }
 
-/** Which keys are listed. */
+/** A request to list the keys in a range. */
 export interface ListRequest extends DataRequest {
   /** Inclusive. */
   readonly start: Uint8Array

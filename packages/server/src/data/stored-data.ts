@@ -45,11 +45,11 @@ export interface KeyReport {
   readonly version_count: number
 }
 
-/** Lists show only a preview of each value. */
+/** Maximum size of a value preview in a list. */
 const maxListedBytes = 256
-/** The detail view shows this much of a value. The full value can be downloaded. */
+/** Maximum size of a value in the detail view. The full value can be downloaded. */
 const maxShownBytes = 64 * 1024
-/** Read budget for the values of one list. Further values are skipped. */
+/** Maximum total size of the values read for one list. Further values are skipped. */
 const maxReadBytes = 32 * 1024 * 1024
 const maxVersionCount = 100
 
@@ -61,7 +61,7 @@ export async function listKeys(calls: EmbeddedCalls, request: ListRequest, signa
   const { mode, start, end, limit } = request
   const reader = mode === 'raw' ? calls.raw : await calls.snapshot({ isolation: 'rc', signal })
   const pageSize = limit + 1
-  assert(pageSize <= maxScanPageSize, 'a list is one page of a scan')
+  assert(pageSize <= maxScanPageSize, 'a key list must fit in one scan page')
   const range = { start, ...(end.length === 0 ? {} : { end }) }
   const found: Uint8Array[] = []
   for await (const { key } of reader.scan(range, { keyOnly: true, pageSize, signal })) {
@@ -130,7 +130,7 @@ export async function changeKey(
   else await calls.raw.put(key, value, { signal })
 }
 
-/** Transactions that only locked the key, or were rolled back, have not changed the value. */
+/** Returns the value of the newest put or delete, skipping lock and rollback records. */
 function currentValue({ versions }: Pick<KeyVersions, 'versions'>): Uint8Array | undefined {
   return versions.find(({ kind }) => kind === 'put' || kind === 'delete')?.value
 }

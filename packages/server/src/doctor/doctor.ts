@@ -14,7 +14,7 @@ import { repairDirectory } from './repair.ts'
 
 export interface DoctorOptions extends ExaminationOptions {
   readonly directory: string
-  /** Backs up the affected files, applies the available repairs, and then examines the directory again. */
+  /** Backs up the affected files, applies the available repairs, and then inspects the directory again. */
   readonly repair: boolean
 }
 
@@ -32,10 +32,11 @@ const validOptions = is.object<DoctorOptions>({
 })
 
 /**
- * Examines the data directory of a stopped node, holding its lock so that no node can start. Without `repair`, it
+ * Inspects the data directory of a stopped node, holding its lock so that no node can start. Without `repair`, it
  * changes nothing except for creating the `LOCK` file. Corruption is reported as findings, not thrown.
  *
- * @throws DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, DataDirectoryNotFoundError, FileIoError
+ * @throws DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, DataDirectoryNotFoundError,
+ * FileIoError
  */
 export async function examineDirectory(deps: DoctorDeps, options: DoctorOptions): Promise<DoctorReport> {
   checkArgument('deps', deps, validDeps)

@@ -57,7 +57,7 @@ export interface DoctorReport {
   readonly facts: DirectoryFacts
 }
 
-/** Facts about the directory. Those that could not be read are `undefined`. */
+/** Metadata and statistics of the directory. Fields that could not be read are `undefined`. */
 export interface DirectoryFacts {
   readonly format: number | undefined
   readonly createdBy: string | undefined
@@ -69,7 +69,7 @@ export interface DirectoryFacts {
   readonly records: RecordCounts | undefined
 }
 
-/** One examination of a data directory that the caller has locked. It changes nothing there. */
+/** One read-only inspection of a data directory. The caller must hold the directory lock. */
 export class Examination {
   readonly #deps: DoctorDeps
   readonly #path: string
@@ -270,8 +270,8 @@ const restoreKvAdvice =
   'restore a backup into a new data directory. Without one, --repair saves a copy and has LevelDB rebuild the database from the readable parts. The rest is lost, so review the findings afterwards'
 
 /**
- * True if the operating system failed to read a file. This aborts the examination, because it implies nothing about the
- * contents.
+ * True if the operating system failed to read a file. This aborts the inspection, because an I/O error does not show
+ * whether the contents are corrupted.
  */
 function isUnreadable(error: StrataError): boolean {
   return error.code === 'FS_IO' || error.code === 'FS_NO_SPACE' || error.code === 'FS_LOCKED'

@@ -1,7 +1,7 @@
 /** `error`: the node does not start, or data is lost. `warning`: something is wrong, but the node starts. `info`: nothing to do. */
 export type Severity = 'error' | 'warning' | 'info'
 
-/** One result of an examination. */
+/** One problem or observation reported by `stratakv doctor`. */
 export interface Finding {
   readonly severity: Severity
   /** Machine-readable kind of finding. Codes are stable across versions. */
@@ -44,7 +44,7 @@ export type FindingCode =
 /** Number of findings with the same code that are listed. Further ones are only counted. */
 const maxListedPerCode = 20
 
-/** Collects findings. Of each code it keeps the first {@link maxListedPerCode} and counts the rest. */
+/** Collects findings. For each code, it keeps the first {@link maxListedPerCode} and only counts the rest. */
 export class FindingList {
   readonly #findings: Finding[] = []
   readonly #counts = new Map<FindingCode, number>()

@@ -31,7 +31,7 @@ export interface LostLogDeps {
  * for example if its last file was truncated or restored from an older copy.
  *
  * @param engine the KV engine, or a copy of it
- * @param scratch path for a temporary copy of the log, because opening a log writes to it; it must not exist yet, and
+ * @param tempPath path for a temporary copy of the log, because opening a log writes to it; it must not exist yet, and
  * the caller removes it
  */
 export async function checkLostLogs(
@@ -69,11 +69,11 @@ export async function checkLostLogs(
 }
 
 const skipLostLogAdvice =
-  'restore the whole Raft log from a copy taken after the last clean shutdown. Without one, rerun with --repair to continue from the data in kv/. That is all data after a clean shutdown, but the last writes may be missing after a crash'
+  'restore the whole Raft log from a copy taken after the last clean shutdown. Without one, rerun with --repair to continue from the data in kv/. After a clean shutdown, kv/ holds all data; after a crash, the last writes may be missing'
 
 /**
- * Repairs regions that lost part of their log, where possible, by resuming them after their applied index. The data and
- * the log are first copied to names ending in `stamp`. Returns one line for each action.
+ * Repairs regions whose Raft log is missing entries, where possible, by restarting the log after the applied index. The
+ * data and the log are first backed up to directories whose names end in `stamp`. Returns one line for each action.
  */
 export async function skipLostLogs(deps: LostLogDeps, directory: string, stamp: string): Promise<readonly string[]> {
   const logDirectory = await logDirectoryIn(deps.fs, directory)

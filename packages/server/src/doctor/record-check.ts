@@ -34,8 +34,8 @@ interface Entry<T> {
 const progressEvery = 10_000
 
 /**
- * Scans the three column families in step, one user key at a time, and checks that each key's records are consistent.
- * It holds only one key's versions in memory.
+ * Scans the three column families in lockstep, one user key at a time, and checks that each key's records are
+ * consistent. It holds only one key's versions in memory.
  */
 export class RecordCheck {
   readonly #engine: KvEngine

@@ -9,11 +9,11 @@ import {
 } from '@stratakv/raftstore'
 import type { FindingList } from './finding.ts'
 
-/** The store's identity and its regions, as far as their records can be read. */
+/** The store's identity and regions, read from the KV engine. */
 export interface StoreRecords {
   /** `undefined` when the record is corrupted, or when the store never joined a cluster. */
   readonly identity: StoreIdentity | undefined
-  /** V1 when it cannot be read. */
+  /** Defaults to V1 if the record cannot be read. */
   readonly apiVersion: ApiVersionName
   readonly regions: readonly Region[]
 }

@@ -1,11 +1,11 @@
 import type { Clock } from '@stratakv/core'
 
-/** Iterations between clock checks, which take less than a millisecond. */
+/** Number of iterations between clock checks. One such round takes less than a millisecond. */
 const stepCount = 20_000
 
 /**
- * More rounds than a fast CPU completes per millisecond. This bounds the loop under a simulated clock, which does not
- * advance.
+ * Upper bound on rounds per millisecond, higher than any CPU achieves. It ends the loop under a simulated clock, which
+ * does not advance.
  */
 const maxRoundsPerMs = 200
 

@@ -17,7 +17,7 @@ export type RegionFault = (typeof regionFaults)[number]
 export const diskFaults = ['EIO', 'ENOSPC'] as const
 export type DiskFault = (typeof diskFaults)[number]
 
-/** Other faults of calls. {@link CallFaultRule} explains each. */
+/** RPC faults other than delays and region errors. See {@link CallFaultRule}. */
 export const callFaults = ['drop', 'drop-response', 'unavailable', 'undetermined'] as const
 
 /** Determines how often a rule fires on matching calls or disk operations. */
@@ -33,8 +33,9 @@ export interface FaultTrigger {
 /** The calls that a rule applies to. */
 export interface FaultedCalls {
   /**
-   * The name of a method, such as `KvGet` or `Tso`, or a pattern such as `Raw*`. With a slash it must match the full name, as in
-   * `pdpb.PD/*`. Default: all methods. Commands inside BatchCommands are matched by their own names, BatchCommands itself never.
+   * The name of a method, such as `KvGet` or `Tso`, or a pattern such as `Raw*`. With a slash it must match the full
+   * name, as in `pdpb.PD/*`. Default: all methods. Commands inside BatchCommands are matched by their own names, and
+   * BatchCommands itself never matches.
    */
   readonly method?: string
   /** Only commands for this region match. Default: commands for any region. */

@@ -33,7 +33,7 @@ export type DecideDisk = (operation: 'read' | 'write') => DiskFault | undefined
 const path = 'engine'
 
 /**
- * Wraps a {@link Kv} and fails its reads and writes with the disk errors that `decide` returns. The wrapped Kv is
+ * Wraps a {@link Kv} and fails its reads and writes with the disk errors that `pickFault` returns. The wrapped Kv is
  * unaffected: a real disk error stops a store until it restarts, but an injected one ends with `heal`.
  */
 export class FaultyKv implements Kv {

@@ -10,8 +10,8 @@ export interface FaultOptions {
   /** Seed for all random decisions, an integer in [0, 2^53). Default: a random seed, which is logged. */
   readonly seed?: number
   /**
-   * Allows non-loopback addresses, which lets other machines inject faults. Default: false, and such a node fails to
-   * open.
+   * Allows listening on non-loopback addresses, which lets other machines inject faults. Default: false, in which case
+   * a node with such an address fails to open.
    */
   readonly exposed?: boolean
 }
@@ -22,7 +22,10 @@ export type FrozenPart = 'store' | 'pd' | 'node'
 /** Injects faults into a node, for tests. With the same seed, the same calls get the same faults. */
 export interface Faults {
   readonly seed: number
-  /** Adds a rule, which applies from the next call on. As text it looks like `KvPrewrite: ServerIsBusy 10%`. @throws FaultRuleError */
+  /**
+   * Adds a rule, effective from the next call. The string form looks like `KvPrewrite: ServerIsBusy 10%`. @throws
+   * FaultRuleError
+   */
   add(rule: FaultRule | string): ActiveFault
   /** Adds all rules, or none if one of them is invalid. @throws FaultRuleError */
   addAll(rules: readonly (FaultRule | string)[]): readonly ActiveFault[]

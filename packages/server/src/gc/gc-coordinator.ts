@@ -17,7 +17,7 @@ import type { Logger } from '../log/logger.ts'
 /** Result of resolving the locks up to a timestamp. */
 export interface ResolvedLocks {
   readonly removedCount: number
-  /** Start timestamp of the oldest transaction that its client still keeps alive. */
+  /** Start timestamp of the oldest transaction that is still alive (its locks have not expired). */
   readonly oldestAliveStartTs: Timestamp | undefined
 }
 
@@ -25,8 +25,8 @@ export interface GcCoordinatorDeps {
   readonly clock: Clock
   readonly placementDriver: PlacementDriver
   /**
-   * Where PD records that an application manages the safe point. If omitted, this is detected only when the application
-   * advances it.
+   * PD records, used to check whether an application manages the safe point. If omitted, external GC is detected only
+   * when the application advances the safe point.
    */
   readonly records?: ClusterRecords | undefined
   readonly logger: Logger
@@ -37,8 +37,8 @@ export interface GcCoordinatorDeps {
    */
   readonly isGcLeader: () => boolean
   /**
-   * Resolves all locks of transactions that began at or before `safePoint`: commits or rolls back each. Transactions that their clients
-   * keep alive are left alone.
+   * Commits or rolls back the locks of all transactions that started at or before `safePoint`. Locks of live
+   * transactions are skipped.
    */
   resolveLocksBefore(safePoint: Timestamp, options: { readonly signal: AbortSignal }): Promise<ResolvedLocks>
 }
@@ -50,17 +50,17 @@ export interface GcCoordinatorOptions {
   readonly runIntervalMs: number
 }
 
-/** Result of one run. `safePoint` is the safe point after it. */
+/** Result of one GC run. `safePoint` is the safe point after the run. */
 export type GcRun =
   | { readonly type: 'moved'; readonly safePoint: Timestamp; readonly resolvedLockCount: number }
-  /** The safe point cannot advance yet. `heldBy` names the setting, transaction or service that blocks it. */
+  /** The safe point cannot advance yet. `blockedBy` names the setting, transaction or service that blocks it. */
   | { readonly type: 'held'; readonly safePoint: Timestamp; readonly heldBy: string }
   /** Another process, such as TiDB, manages the safe point. This run did not change it. */
   | { readonly type: 'elsewhere'; readonly safePoint: Timestamp }
 
 /**
- * Delay between publishing a new safe point to clients and to stores. Clients cache it for this long (client-go
- * `GcSafePointCacheInterval`).
+ * How long clients cache the safe point (client-go's `GcSafePointCacheInterval`). A new safe point is published to
+ * stores this long after it is published to clients.
  */
 export const clientCacheMs = 100_000
 /** Maximum delay before the first run, before a retry, and between checks of whether this store is the GC leader. */
@@ -68,11 +68,12 @@ const recheckIntervalMs = 60_000
 
 /**
  * Advances the GC safe point, so that stores can delete old versions. One store does this for the cluster; in a TiDB
- * cluster, TiDB does. Two coordinators are harmless, but this one stops once an application has set the safe point.
+ * cluster, TiDB does. Two concurrent coordinators are harmless, but the built-in coordinator stops once an application
+ * has set the safe point.
  *
  * Safety depends on the order of the steps. Old locks are resolved first, because a transaction's status may be
  * recorded in a version that is about to be deleted. Then the safe point is published to clients, which reject older
- * reads. Stores get it last, once all clients have it.
+ * reads. Stores receive the safe point last, after all client caches have expired.
  */
 export class GcCoordinator {
   readonly #deps: GcCoordinatorDeps
@@ -80,7 +81,7 @@ export class GcCoordinator {
   readonly #runs: Counter
   readonly #stages: Histogram
   readonly #stop = new AbortController()
-  /** The stores' safe point, as this coordinator saw or set it last. */
+  /** The GC safe point that this coordinator last read or set. */
   #lastSafePoint: Timestamp | undefined
   #timer: Timer | undefined
 
@@ -99,7 +100,7 @@ export class GcCoordinator {
     })
   }
 
-  /** The first run is due in a minute, or in an interval if that is shorter. */
+  /** Schedules the first run after one minute or `gc.run-interval`, whichever is shorter. */
   start(): void {
     this.#runIn(Math.min(recheckIntervalMs, this.#options.runIntervalMs))
   }
@@ -221,7 +222,7 @@ export class GcCoordinator {
   }
 }
 
-/** The smallest timestamp of the millisecond `lifeTimeMs` before `now`, and never less than 0. */
+/** Returns the timestamp `lifeTimeMs` before `now`, with a logical part of 0. The physical part is clamped to 0. */
 function safePointAt(now: Timestamp, lifeTimeMs: number): Timestamp {
   return composeTimestamp(Math.max(0, physicalMs(now) - lifeTimeMs), 0)
 }

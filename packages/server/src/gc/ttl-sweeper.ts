@@ -16,7 +16,7 @@ export function openTtlSweeper(
         if (event.type === 'finished') {
           logger.info('deleted expired values', { count: event.deletedCount, durationMs: Math.round(event.durationMs) })
         } else {
-          logger.warn('deleting expired values was interrupted', { error: String(event.error) })
+          logger.warn('TTL sweep was interrupted', { error: String(event.error) })
         }
       },
     },

@@ -7,12 +7,12 @@ export interface CommandCounts {
   readonly failures: ReadonlyMap<string, number>
 }
 
-/** Streams and empty requests stay open as long as the client wants, so their duration is meaningless. */
+/** Excludes streams and empty requests, whose duration is chosen by the client and says nothing about latency. */
 const isCommand = (kind: string) => !/^(batch_commands|empty)/.test(kind)
 
 /**
- * Computes command metrics between two readings: `rate:KIND` and `failures:KIND` in calls per second, and
- * `p99_ms:KIND`, the 99th percentile latency. Commands that were never called are omitted.
+ * Computes command metrics between two samples: `rate:KIND` and `failures:KIND` in calls per second, and `p99_ms:KIND`,
+ * the 99th percentile latency. Commands that were never called are omitted.
  */
 export function commandMetrics(before: CommandCounts, after: CommandCounts, seconds: number): MetricValues {
   const metrics = new Map<string, number>()

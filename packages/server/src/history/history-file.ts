@@ -23,7 +23,7 @@ export async function readHistoryFile(fs: FileSystem, path: string): Promise<His
   }
 }
 
-/** Replaces the saved history. Durable on return. A crash leaves the old file or the new one. @throws NoSpaceError, FileIoError */
+/** Atomically and durably replaces the saved history. @throws NoSpaceError, FileIoError */
 export async function writeHistoryFile(fs: FileSystem, path: string, content: HistoryContent): Promise<void> {
   const bytes = encodeHistory(content)
   const temporary = `${path}.new`

@@ -9,7 +9,7 @@ export interface HistoryPersisterDeps {
   readonly logger: Logger
 }
 
-/** A crash loses this much of the history at most. The file has 400 KB on a busy node. */
+/** Interval between saves, and thus the most history that a crash can lose. The file is about 400 KB on a busy node. */
 const saveIntervalMs = 2 * 60_000
 
 /**

@@ -4,7 +4,7 @@ export const shortIntervalMs = 10_000
 const shortCount = 1080
 const longIntervalMs = 5 * 60_000
 const longCount = 864
-/** At this limit the history uses 750 KB. A busy node has about 50 series. */
+/** Maximum number of time series, at which the history uses 750 KB. A busy node has about 50. */
 const maxSeries = 96
 
 /** True for metrics that are downsampled to their maximum, so that latency spikes stay visible. Others are averaged. */
@@ -29,7 +29,10 @@ export class MetricHistory {
     this.#long.set(unixMs, new Map(parts.map(([name, values]) => [name, aggregate(name, values)])))
   }
 
-  /** Returns the metrics between two Unix millisecond times, at the short resolution if it reaches back far enough. */
+  /**
+   * Returns the metrics between two Unix millisecond times, at 10-second resolution if the range starts within the last
+   * 3 hours.
+   */
   read(from: number, to: number, now: number): MetricRange {
     const ring = from >= now - shortIntervalMs * shortCount ? this.#short : this.#long
     return ring.read(from, to)
@@ -47,7 +50,7 @@ export class MetricHistory {
   }
 }
 
-/** Aggregates the values of the short intervals in a long one. */
+/** Downsamples the 10-second values of one 5-minute interval into a single value. */
 function aggregate(name: string, values: readonly (number | undefined)[]): number {
   const known = values.filter((value) => value !== undefined)
   return isPeak(name) ? Math.max(...known) : known.reduce((sum, value) => sum + value, 0) / known.length

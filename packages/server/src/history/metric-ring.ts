@@ -5,7 +5,7 @@ export interface RingOptions {
   readonly intervalMs: number
   /** Capacity of the ring. The oldest interval is overwritten when it is full. */
   readonly intervalCount: number
-  /** Further series are ignored to bound memory: each uses 4 bytes per interval. */
+  /** Maximum number of time series; further ones are ignored. Each series uses 4 bytes per interval. */
   readonly maxSeries: number
 }
 
@@ -39,7 +39,7 @@ export class MetricRing {
    * change.
    */
   #intervals: Float64Array
-  /** `NaN`: no value. */
+  /** The value of each slot, by metric name; `NaN` marks a gap. */
   #columns = new Map<string, Float32Array>()
 
   constructor({ intervalMs, intervalCount, maxSeries }: RingOptions) {
@@ -61,7 +61,10 @@ export class MetricRing {
     }
   }
 
-  /** Returns the intervals that overlap a range of Unix milliseconds, as far as the ring reaches back from `to`. */
+  /**
+   * Returns the intervals that overlap a range of Unix milliseconds, limited to the `intervalCount` intervals that end
+   * at `to`.
+   */
   read(from: number, to: number): MetricRange {
     const end = Math.floor(to / this.intervalMs) + 1
     const start = Math.max(Math.floor(from / this.intervalMs), end - this.#intervalCount)

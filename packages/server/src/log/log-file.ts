@@ -31,7 +31,10 @@ export interface LogOutput {
   write(line: string): void
 }
 
-/** Unwritten lines are retried with the next line, and dropped beyond this many characters. */
+/**
+ * Maximum number of buffered characters. After a failed write, lines are buffered and retried with the next line;
+ * beyond this limit they are dropped.
+ */
 const maxUnwritten = 64 * 1024
 const dayMs = 86_400_000
 

@@ -21,7 +21,7 @@ export function textLine(
   return `${line}\n`
 }
 
-/** Milliseconds since the Unix epoch as `2026/11/25 22:28:14.123 +00:00`, in the machine's time zone. */
+/** Formats Unix milliseconds as `2026/11/25 22:28:14.123 +00:00`, in the local time zone. */
 export function logTime(unixMs: number): string {
   const date = new Date(unixMs)
   const offset = -date.getTimezoneOffset()

@@ -67,7 +67,7 @@ interface MembersResponse {
 interface Diagnosis {
   readonly status: string
   readonly summary: string
-  /** Only StrataKV's PD sets this. */
+  /** Number of operators waiting to be scheduled. Only StrataKV's PD sets this. */
   readonly waiting_moves?: number
 }
 

@@ -6,7 +6,7 @@ import type { PdStore } from './pd-responses.ts'
 export interface StoreDrain {
   /** Start time of the drained store process, in Unix seconds. The drain ends once the store has restarted. */
   readonly startTimestamp: number
-  /** The drain ends after this time even if the store is not restarted. */
+  /** Timeout in seconds, after which the drain ends even if the store has not restarted. */
   readonly seconds: number
   /** The label value, `START-SECONDS-REQUESTED_AT`. A repeated drain has a different value. */
   readonly text: string
@@ -69,7 +69,9 @@ export class StoreDrains {
     await this.#pd.change('POST', '/schedulers', { name: scheduler, store_id: store.id, 'until-restart': true })
   }
 
-  /** Lets the store have leaders again. Does nothing for a store that is not drained. */
+  /**
+   * Ends the drain, so that PD can schedule leaders to the store again. Does nothing for a store that is not drained.
+   */
   async end(storeId: number, signal?: AbortSignal): Promise<void> {
     checkArgument('storeId', storeId, is.integer(1))
     try {

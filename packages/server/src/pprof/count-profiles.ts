@@ -1,7 +1,7 @@
 import { type Profile, ProfileBuilder, type SampleType } from '@stratakv/profiler/stacks'
 import type { PrometheusTelemetry } from '../prometheus-telemetry.ts'
 
-/** The wait-time histograms and what each one waits for. Where available, they are labeled by command. */
+/** Histograms of wait times, each with the resource that is waited for. Some are labeled by command. */
 const waits: readonly (readonly [metric: string, cause: string])[] = [
   ['tikv_scheduler_latch_wait_duration_seconds', 'latches'],
   ['tikv_lock_manager_waiter_lifetime_duration', 'pessimistic locks'],

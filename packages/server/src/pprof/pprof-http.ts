@@ -138,7 +138,7 @@ function handleHeapList({ running }: PprofCall): HttpResponse {
   return textResponse(200, stored.map(({ unixMs }) => `heap-${unixMs}\t\t${new Date(unixMs).toISOString()}`).join('\n'))
 }
 
-/** In TiKV, heap profiles are stored only between two such requests. */
+/** A no-op for compatibility: TiKV stores heap profiles only between `heap_activate` and `heap_deactivate`. */
 function handleHeapToggle(): HttpResponse {
   return textResponse(200, 'heap profiles are stored continuously, unless continuous-profiling.enable is false\n')
 }
@@ -170,7 +170,7 @@ interface ProfileDescription {
   readonly title: string
 }
 
-/** @param data a gzipped message of profile.proto */
+/** @param data a gzipped pprof message (profile.proto) */
 async function profileResponse(
   data: Uint8Array,
   format: ProfileFormat,

@@ -56,10 +56,16 @@ export function batchCommands(
 /** Responses are flushed immediately at this size, so that backpressure is detected before more commands run. */
 const flushBytes = MiB(1)
 
-/** All commands of a message start together, whatever `maxInFlight` is. Clients send 128 by default. */
+/**
+ * Maximum number of commands per message. It is needed because all commands of a message start together, regardless of
+ * `maxInFlight`. Clients send at most 128 by default.
+ */
 const maxCommandsPerMessage = 16_384
 
-/** Keeps a message counted against the server's request memory until its last command has ended. */
+/**
+ * Reference-counts a request message, so that it stays charged to the server's request memory quota until its last
+ * command finishes.
+ */
 class RetainedMessage {
   readonly #release: (() => void) | undefined
   #userCount = 1
@@ -100,9 +106,8 @@ class BatchSession {
    */
   readonly #waiting: QueuedCommand[] = []
   #inFlight = 0
-  /** True when a flush is scheduled. */
   #isFlushing = false
-  /** True while the stream is not read. */
+  /** True while reading from the stream is paused. */
   #isPaused = false
   /** True while the client is not reading its responses. */
   #isBlocked = false

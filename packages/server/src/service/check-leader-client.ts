@@ -13,9 +13,9 @@ export interface CheckLeaderClientDeps {
   readonly advanceIntervalMs: number
 }
 
-/** RPC timeout, as in TiKV. A store that misses a round is updated in the next one. */
+/** Maximum RPC timeout, as in TiKV. A store that misses a round is updated in the next round. */
 const maxTimeoutMs = 5_000
-/** A very short interval must still leave time for a round trip. */
+/** Minimum RPC timeout, so that a very short advance interval still leaves time for a round trip. */
 const minTimeoutMs = 1_000
 
 /**

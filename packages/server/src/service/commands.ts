@@ -7,7 +7,10 @@ import type { BatchCommandsRequest_Request_Cmd } from '@stratakv/proto/tikvpb'
  */
 export type Command<Req, Res> = (request: Req, call: RpcCall) => MaybePromise<Res>
 
-/** One command of BatchCommands. `request` has the type that belongs to the command's name in the protobuf oneof. */
+/**
+ * Handler of one command in a BatchCommands stream. The type of `request` depends on the command's case in the protobuf
+ * oneof.
+ */
 export interface BatchedCommand {
   run(request: never, call: RpcCall): MaybePromise<unknown>
 }

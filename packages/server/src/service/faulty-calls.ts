@@ -83,14 +83,17 @@ export class FaultyCalls {
           throw statusOf(action)
         default: {
           const regionError = regionErrorToMessage(injectedError(action.fault, context, this.#node))
-          // Decoding no bytes gives a response in which no field is set.
+          // Decoding an empty buffer yields a response with no fields set.
           return { ...method.response.decode(emptyBytes), regionError }
         }
       }
     }
   }
 
-  /** The store's methods, which wait while the store is frozen. Their commands must already be wrapped by {@link command}. */
+  /**
+   * Wraps the store's methods so that they block while the store is frozen. Their commands must already be wrapped by
+   * {@link wrapCommand}.
+   */
   storeMethods(bindings: readonly MethodBinding[]): MethodBinding[] {
     const gate = this.#faults.gates.store
     return bindings.map((binding) =>

@@ -36,9 +36,9 @@ export class FaultyStream<Req, Res> implements RpcStream<Req, Res> {
   #notifyDrain: () => void = () => {}
   #isPumping = false
   #isPaused = false
-  /** The handler gets no more messages. */
+  /** True once incoming messages are dropped instead of delivered to the handler. */
   #dropsIncoming = false
-  /** The client gets no more messages. */
+  /** True once outgoing messages are dropped instead of sent to the client. */
   #dropsOutgoing = false
 
   constructor(stream: RpcStream<Req, Res>, deps: FaultyStreamDeps) {
@@ -181,5 +181,5 @@ export class FaultyStream<Req, Res> implements RpcStream<Req, Res> {
   }
 }
 
-/** A promise when the message is delayed. Later messages wait for the promise. */
+/** A promise if delivery is delayed, in which case later messages wait for it. */
 type MaybeHeld = Promise<void> | void

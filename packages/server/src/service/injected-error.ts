@@ -14,7 +14,7 @@ import {
 import type { Context } from '@stratakv/proto/kvrpcpb'
 import type { RegionFault } from '../faults/fault-rule.ts'
 
-/** The node properties that injected errors contain. */
+/** The node properties needed to fill in injected region errors. */
 export interface InjectingNode {
   readonly storeId: StoreId
   readonly raftEntryMaxBytes: number

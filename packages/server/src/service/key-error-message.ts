@@ -40,7 +40,9 @@ export function lockInfoToMessage(lock: LockInfo): kvrpcpb.LockInfo {
   })
 }
 
-/** The KeyError for an error of a transaction, in the field that clients act on (TiKV `src/storage/errors.rs`). */
+/**
+ * Converts a transaction error to a `KeyError`, setting the field that clients act on (TiKV `src/storage/errors.rs`).
+ */
 export function keyErrorToMessage(error: unknown): kvrpcpb.KeyError {
   if (error instanceof KeyIsLockedError) return kvrpcpb.KeyError.create({ locked: lockInfoToMessage(error.lockInfo) })
   if (error instanceof WriteConflictError) {

@@ -9,7 +9,7 @@ const opOfWrite: Record<WriteKind, kvrpcpb.Op> = {
   rollback: kvrpcpb.Op.Rollback,
 }
 
-/** The message for all versions and the lock of a key. */
+/** Converts a key's lock and versions to an `MvccInfo` message. */
 export function mvccInfoToMessage({ lock, writes, values }: KeyHistory): kvrpcpb.MvccInfo {
   return kvrpcpb.MvccInfo.create({
     ...(lock === undefined

@@ -40,7 +40,7 @@ function pairsToMessages(pairs: readonly RawPair[]): kvrpcpb.KvPair[] {
   return pairs.map(({ key, value }) => kvrpcpb.KvPair.create({ key, value }))
 }
 
-/** The raw commands of tikvpb.Tikv, from request message to response message. */
+/** Creates the handlers of the raw commands of tikvpb.Tikv. Each maps a request message to a response message. */
 export function rawCommands(raw: RawRequests, report: ReportInternalError) {
   const runCommand = createCommandRunner(report)
   return {

@@ -20,8 +20,8 @@ import { peerToMessage, regionToMessage } from '@stratakv/proto'
 import * as errorpb from '@stratakv/proto/errorpb'
 
 /**
- * The errorpb.Error for a region error. The field that is set tells clients how to retry. Clients parse the message
- * only for errors that have no field of their own (TiKV `components/raftstore/src/errors.rs`).
+ * Converts a region error to an `errorpb.Error`. The field that is set tells clients how to retry. Clients parse the
+ * message only for errors that have no field of their own (TiKV `components/raftstore/src/errors.rs`).
  */
 export function regionErrorToMessage(error: RegionError): errorpb.Error {
   const message = error.message

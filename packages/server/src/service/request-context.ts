@@ -35,7 +35,7 @@ export function checkContext({ apiVersion, keyspace, txnSource }: kvrpcpb.Contex
     throw new UnsupportedFieldError('txn_source', 'leave it 0; CDC cannot filter writes by their source')
 }
 
-/** The context of a write, for storage. Writes ignore `replica_read`, as in TiKV. */
+/** Converts the protobuf context of a write to a storage context. Writes ignore `replica_read`, as in TiKV. */
 export function requestContext(context: kvrpcpb.Context = emptyContext): RequestContext {
   checkContext(context)
   return {
@@ -47,13 +47,13 @@ export function requestContext(context: kvrpcpb.Context = emptyContext): Request
   }
 }
 
-/** The context of a raw read, for storage. */
+/** Converts the protobuf context of a raw read to a storage context. */
 export function rawReadContext(context: kvrpcpb.Context = emptyContext): RequestContext {
   const request = requestContext(context)
   return context.replicaRead ? { ...request, kv: { ...request.kv, replicaRead: true } } : request
 }
 
-/** The context of a transactional read at `readTs`, for storage. */
+/** Converts the protobuf context of a transactional read at `readTs` to a storage context. */
 export function readContext(context: kvrpcpb.Context = emptyContext, readTs: Timestamp): ReadContext {
   // In a stale read locks are ignored, because their transactions commit above `readTs`: see KvContext.staleReadTs.
   if (context.staleRead) {

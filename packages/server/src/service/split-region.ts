@@ -7,14 +7,14 @@ import { createCommandRunner, type ErrorResponses, type ReportInternalError } fr
 import { requestContext } from './request-context.ts'
 
 /**
- * Splits a region at `keys`, which may be in any order. Keys are in the form of region boundaries: encoded for
- * transactional keys. Resolves to the new regions by ascending key. @throws RegionError
+ * Splits a region at `keys`, which may be in any order. Keys use the same encoding as region boundaries, so
+ * transactional keys must be encoded. Resolves to the new regions in key order. @throws RegionError
  */
 export type SplitRegion = (context: KvContext, keys: readonly Uint8Array[]) => Promise<readonly Region[]>
 
 const failures: ErrorResponses<SplitRegionResponse> = {
   region: (regionError) => SplitRegionResponse.create({ regionError }),
-  // Clients of 6.1 look for errors only in this field.
+  // TiKV 6.1 clients check only `region_error`.
   command: (error) =>
     SplitRegionResponse.create({
       regionError: errorpb.Error.create({ message: error instanceof Error ? error.message : String(error) }),
@@ -38,7 +38,7 @@ export function splitRegionCommand(
       const { kv } = requestContext(request.context)
       const regions = await splitRegion(kv, given.map(isRawKv ? apiVersion.encodeRawKey : encodeKey))
       const pieces = regions.map(regionToMessage)
-      // Old clients know only splits into two regions and read these two fields.
+      // Older clients support only two-way splits and read `left` and `right`.
       const [left, right] = pieces.length === 2 ? pieces : []
       return SplitRegionResponse.create({ left, right, regions: pieces })
     })

@@ -53,7 +53,7 @@ export interface TikvServiceDeps {
   readonly onUnexpectedError: (path: string, error: unknown) => void
 }
 
-/** The methods of tikvpb.Tikv that docs/compat.md lists as served. Calls of any other method get the status UNIMPLEMENTED. */
+/** Creates the tikvpb.Tikv methods that docs/compat.md lists as supported. Any other method returns UNIMPLEMENTED. */
 export function tikvService(deps: TikvServiceDeps): readonly MethodBinding[] {
   const { clock, telemetry, logger, storage, clusterId, config, splitRegion, readIndex, apiMigration } = deps.node
   const meter = new CommandMeter({ clock, telemetry, slowCommands: deps.node.slowCommands })

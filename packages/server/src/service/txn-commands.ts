@@ -99,7 +99,9 @@ function pairToMessage(pair: KvPair): kvrpcpb.KvPair {
   return kvrpcpb.KvPair.create({ key: pair.key, value: pair.value })
 }
 
-/** The transactional commands of tikvpb.Tikv, from request message to response message. */
+/**
+ * Creates the handlers of the transactional commands of tikvpb.Tikv. Each maps a request message to a response message.
+ */
 export function txnCommands(storage: Storage, report: ReportInternalError) {
   const runCommand = createCommandRunner(report)
   return {

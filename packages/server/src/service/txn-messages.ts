@@ -47,7 +47,10 @@ export function prewriteRequest(request: kvrpcpb.PrewriteRequest): PrewriteReque
   }
 }
 
-/** In TiKV 6.1 the field with this number is a list of booleans, `is_pessimistic_lock`. They are encoded like the first two values. */
+/**
+ * In TiKV 6.1, this field is the boolean list `is_pessimistic_lock`. `false` and `true` have the same wire encoding as
+ * the first two enum values.
+ */
 const pessimisticChecks = {
   [kvrpcpb.PrewriteRequest_PessimisticAction.SKIP_PESSIMISTIC_CHECK]: 'none',
   [kvrpcpb.PrewriteRequest_PessimisticAction.DO_PESSIMISTIC_CHECK]: 'lock',

@@ -4,7 +4,10 @@ import { lockInfoToMessage } from './key-error-message.ts'
 
 const { Action } = kvrpcpb
 
-/** The response for the status of a transaction, in the fields that clients read (TiKV `commands/check_txn_status.rs`). */
+/**
+ * Converts a transaction status to a `CheckTxnStatusResponse`, setting the fields that clients read (TiKV
+ * `commands/check_txn_status.rs`).
+ */
 export function txnStatusToMessage(status: TxnStatus): kvrpcpb.CheckTxnStatusResponse {
   const create = kvrpcpb.CheckTxnStatusResponse.create
   switch (status.type) {

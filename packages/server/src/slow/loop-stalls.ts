@@ -8,13 +8,13 @@ export interface LoopStall {
   readonly durationMs: number
 }
 
-/** Stalls are measured by how late a timer fires. At this interval that costs less than 0.1% of a CPU. */
+/** Interval of the timer whose lateness measures stalls. It costs less than 0.1% of a CPU. */
 const stepMs = 50
 
 /** Maximum number of stalls kept. The oldest are evicted first. */
 const maxKeptCount = 500
 
-/** Records when the event loop stalled, which the runtime's histograms do not show. */
+/** Records the time and duration of each event loop stall. Node's event loop histogram has no timestamps. */
 export class LoopStalls {
   readonly #clock: Clock
   readonly #config: LiveConfig

@@ -16,7 +16,10 @@ export interface SlowCommand {
 /** Maximum number of commands kept. The oldest are evicted first. */
 const maxKeptCount = 500
 
-/** The scheduler may finish a command slightly after its response was sent. */
+/**
+ * Tolerance for matching a write to its command, because the scheduler may finish a write slightly after the response
+ * was sent.
+ */
 const toleranceMs = 1
 
 /**

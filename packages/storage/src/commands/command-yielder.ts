@@ -2,7 +2,7 @@ import { type Clock, type Instant, sleep } from '@stratakv/core'
 
 /** Maximum time a command runs without yielding. TiKV runs commands on worker threads instead. */
 const sliceMs = 5
-/** Reading the clock is not free compared with processing a key, so it is done only this often. */
+/** Number of keys between clock checks. Reading the clock for every key would be too expensive. */
 const keysPerClockCheck = 32
 
 /**

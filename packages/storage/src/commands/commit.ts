@@ -42,7 +42,7 @@ export function commitCommand(request: CommitRequest): WriteCommand<CommitRespon
         try {
           yield* commitKey(reader, txn, key, commitTs)
         } catch (error) {
-          // GC may have removed the record of an earlier attempt, so a missing lock does not prove a rollback.
+          // GC may have removed the commit record of an earlier attempt, so a missing lock does not prove a rollback.
           if (error instanceof TxnLockNotFoundError) checkSafePoint?.(startTs)
           throw error
         }

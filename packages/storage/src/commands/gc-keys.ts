@@ -9,8 +9,8 @@ export interface GcKeysRequest extends GarbageRemoval {
 }
 
 /**
- * Removes old versions of some keys, as many as fit in one small write. The latches exclude other commands. Without
- * them, a rollback could rewrite a record (see `withOverlappedRollback`) just after it was removed and so resurrect it.
+ * Removes obsolete versions of the given keys, up to `maxWriteBytes`. The keys are latched because a concurrent
+ * rollback could otherwise rewrite a record that was just removed (see `withOverlappedRollback`) and resurrect it.
  */
 export function gcKeysCommand(request: GcKeysRequest): WriteCommand<GarbageRemovalResponse> {
   const { keys, safePoint, maxWriteBytes, sliceMs } = request

@@ -20,11 +20,10 @@ import {
 import type { CommandEnv, ReleasedLocks, WriteCommand, WriteResult } from '../command.ts'
 import { done } from './txn-command.ts'
 
-/** Number of locks that are found, latched and resolved together. */
+/** Number of locks that are scanned, latched and resolved per batch. */
 export const resolveBatchLockCount = 256
 /**
- * Soft size limit of a write: the lock that reaches it is still included. Small writes let other commands run in
- * between.
+ * Soft limit on the size of one write, which the last lock may exceed. Small writes let other commands run in between.
  */
 export const maxResolveWriteBytes = KiB(32)
 
@@ -35,7 +34,7 @@ export interface FoundLock {
   readonly startTs: Timestamp
 }
 
-/** Which locks of a region a command removes, and how. */
+/** Specifies which locks of a region a command resolves, and how. */
 export interface LockSweep {
   readonly name: string
   readonly kv: KvContext
@@ -51,9 +50,9 @@ export interface LockSweep {
 const noKeys: readonly Uint8Array[] = []
 
 /**
- * Removes locks anywhere in the region. A round without latches finds the next `resolveBatchLockCount` locks. The
- * following rounds latch these keys, read them again and resolve the locks. After an error, locks resolved in earlier
- * rounds stay resolved.
+ * Creates a command that scans the whole region for locks and resolves them. A read round without latches finds the
+ * next `resolveBatchLockCount` locks. The following rounds latch these keys, read them again and resolve the locks.
+ * After an error, locks resolved in earlier rounds stay resolved.
  */
 export function lockSweepCommand(sweep: LockSweep): WriteCommand<void> {
   return new LockSweepCommand(sweep)
@@ -71,7 +70,7 @@ class LockSweepCommand implements WriteCommand<void> {
   /** The current batch of locks, in key order. Their keys are latched. */
   private found: readonly FoundLock[] = []
   private resolvedCount = 0
-  /** Encoded key where the search for the next batch begins. */
+  /** Encoded key at which the next scan starts. */
   private searchFrom: Uint8Array = new Uint8Array(0)
   private searchHasMore = true
 

@@ -183,7 +183,7 @@ function* lockAll(
   return { locks: distinct(locks), results }
 }
 
-/** A request may list a key twice. Both locks are then identical, so one is kept. */
+/** Removes duplicates. A request may list a key twice, which produces two identical locks. */
 function distinct(locks: readonly MemoryLockEntry[]): readonly MemoryLockEntry[] {
   if (locks.length < 2) return locks
   const sorted = [...locks].sort((left, right) => compareBytes(left.key, right.key))
@@ -191,8 +191,7 @@ function distinct(locks: readonly MemoryLockEntry[]): readonly MemoryLockEntry[]
 }
 
 /**
- * Registers the waiter while the latches are held. Any later, the lock could be released before the waiter is
- * registered.
+ * Registers the waiter. This must happen while the latches are held, or the waiter could miss the release of the lock.
  */
 function beginWait(
   request: PessimisticLockRequest,

@@ -178,7 +178,7 @@ export function prewriteCommand(request: PrewriteRequest): WriteCommand<Prewrite
   return command
 }
 
-/** The commit timestamp that follows from the request alone, without other transactions' reads. */
+/** The lowest commit timestamp that the request itself allows, ignoring `max_ts`. */
 function ownCommitTs({ startTs, forUpdateTs = 0n, minCommitTs = 0n }: PrewriteRequest): Timestamp {
   return later(later(startTs, forUpdateTs) + 1n, minCommitTs)
 }
@@ -208,8 +208,9 @@ class Prewriter implements CommitTimestamps {
   /** Highest `minCommitTs` of the keys so far; 0 after the request has fallen back to two phases. */
   private minCommitTs: Timestamp = 0n
   /**
-   * Keys that were locked before a fallback keep their `minCommitTs`, which the client never learns. PD must reach it before they are written:
-   * otherwise the primary could commit at a timestamp that these keys reject forever.
+   * The highest `minCommitTs` of the keys that were locked before the fallback to two-phase commit. These locks keep
+   * it, but the client never learns it. PD's TSO must reach it before they are written; otherwise the primary could
+   * commit at a timestamp that these locks reject forever.
    */
   private minCommitTsBeforeFallback: Timestamp = 0n
 
@@ -233,7 +234,8 @@ class Prewriter implements CommitTimestamps {
     for (const { key } of this.mutations) {
       if (key.length > this.env.maxKeyBytes) throw new KeyTooLargeError(key.length, this.env.maxKeyBytes)
     }
-    // After an idle period the limit is out of date. Updating it is cheaper than falling back to two phases.
+    // After an idle period the store's max_ts limit is stale. Refreshing it is cheaper than falling back to two-phase
+    // commit.
     const isRequested = this.triesOnePhase || this.secondaries !== undefined
     if (isRequested && this.maxTs() >= this.maxCommitTs()) yield* wait(this.env.concurrency.bound.refresh())
     this.checkMaxTsSynced()
@@ -335,7 +337,10 @@ class Prewriter implements CommitTimestamps {
     this.txn.putDeferred()
   }
 
-  /** Above this timestamp the transaction falls back to two phases: the client's limit, or the store's if that is lower. */
+  /**
+   * The commit timestamp above which the transaction falls back to two-phase commit: the lower of the client's and the
+   * store's limit.
+   */
   private maxCommitTs(): Timestamp {
     const { maxCommitTs = 0n } = this.request
     const storeLimit = later(ownCommitTs(this.request), this.env.concurrency.bound.limit)
@@ -344,7 +349,7 @@ class Prewriter implements CommitTimestamps {
 
   private prewritten(): WriteResult<PrewriteResponse> {
     const { bound } = this.env.concurrency
-    // The request to PD overlaps with replication, so the commit wait is normally over when the write is.
+    // The TSO request overlaps with replication, so the commit wait normally ends before the write completes.
     if (!bound.isIssued(commitWaitTs(this.request, this.minCommitTs))) void bound.refresh()
     if (this.triesOnePhase) this.txn.commitDeferred(this.minCommitTs)
     return {

@@ -31,7 +31,10 @@ const resolveLockLiteRequestCheck = is.object<ResolveLockLiteRequest>({
   commitTs: is.uint64,
 })
 
-/** Implements KvResolveLock for given keys. Throws the errors of commit and rollback, and then nothing is written. */
+/**
+ * Implements KvResolveLock for the given keys. Throws the same errors as commit and rollback, in which case nothing is
+ * written.
+ */
 export function resolveLockLiteCommand(request: ResolveLockLiteRequest): WriteCommand<void> {
   checkArgument('request', request, resolveLockLiteRequestCheck)
   const { startTs, commitTs } = request
@@ -64,8 +67,8 @@ export interface ResolveLockRequest {
 }
 
 /**
- * Implements KvResolveLock for all locks of some transactions in the region. Throws the errors of commit and rollback; locks that were
- * resolved in earlier rounds stay resolved.
+ * Implements KvResolveLock for all locks that the given transactions hold in the region. Throws the same errors as
+ * commit and rollback; locks that were resolved in earlier rounds stay resolved.
  */
 export function resolveLockCommand(request: ResolveLockRequest): WriteCommand<void> {
   checkArgument('request', request, resolveLockRequestCheck)
@@ -90,7 +93,7 @@ export function resolveLockCommand(request: ResolveLockRequest): WriteCommand<vo
       try {
         yield* commitKey(reader, txn, key, commitTs)
       } catch (error) {
-        // A retried statement can leave a pessimistic lock on a key that its transaction then committed without.
+        // A retried statement can leave a pessimistic lock on a key that is not in the transaction's final write set.
         if (!(error instanceof TxnLockNotFoundError && kind === 'pessimistic')) throw error
       }
     },

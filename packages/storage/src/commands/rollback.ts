@@ -70,8 +70,8 @@ export interface CleanupResponse {
 }
 
 /**
- * Implements KvCleanup: another transaction's client encountered a lock and wants it removed. Throws KeyIsLockedError
- * until the lock's TTL expires.
+ * Implements KvCleanup, which a client sends to remove another transaction's lock. Throws KeyIsLockedError until the
+ * lock's TTL expires.
  */
 export function cleanupCommand(request: CleanupRequest): WriteCommand<CleanupResponse> {
   checkArgument('request', request, cleanupRequestCheck)
@@ -82,8 +82,8 @@ export function cleanupCommand(request: CleanupRequest): WriteCommand<CleanupRes
     context: request.context,
     keys: [key],
     *decide(reader, env) {
-      // The rollback record is stored at this timestamp. A calculated commit timestamp must not be equal,
-      // because its commit record would replace the rollback record.
+      // The rollback record is stored at this timestamp. Raising max_ts prevents an async or one-phase commit at the
+      // same timestamp, whose commit record would overwrite the rollback record.
       env.concurrency.updateMaxTs(request.startTs)
       const txn = new MvccTxn(request.startTs)
       try {

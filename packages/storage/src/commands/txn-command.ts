@@ -4,7 +4,7 @@ import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import { checkKeyInRegion } from '../region-snapshot.ts'
 import type { RequestContext } from '../request.ts'
 
-/** The parts that differ between transaction commands whose keys are known from the start. */
+/** Describes a transaction command whose keys are known in advance. */
 export interface TxnCommandParts<R> {
   readonly name: string
   readonly context: RequestContext
@@ -15,7 +15,10 @@ export interface TxnCommandParts<R> {
   readonly purpose: WritePurpose
   /** Default: false. */
   readonly isHighPriority?: boolean
-  /** Decides what to write. `locks` are the region's in-memory pessimistic locks, which `reader` sees too. */
+  /**
+   * Computes the changes and the response. `locks` are the region's in-memory pessimistic locks, which `reader` also
+   * sees.
+   */
   readonly decide: (reader: MvccReader, env: CommandEnv, locks: MemoryLocks) => Steps<WriteResult<R>>
 }
 
@@ -35,12 +38,14 @@ export function txnCommand<R>(parts: TxnCommandParts<R>): WriteCommand<R> {
   }
 }
 
-/** The result of a command that writes `changes` and is done. */
+/** Creates the result of a command's final round. */
 export function done<R>(changes: readonly KeyChange[], response: R): WriteResult<R> {
   return { changes, response }
 }
 
-/** Like {@link done}, but also wakes the waiters of the locks that `txn` removes. `commitTs` is 0 for a rollback. */
+/**
+ * Like {@link finalResult}, but also wakes the waiters of the locks that `txn` removes. `commitTs` is 0 for a rollback.
+ */
 export function releasing<R>({ startTs, changes }: MvccTxn, commitTs: Timestamp, response: R): WriteResult<R> {
   return { changes, response, released: [{ startTs, commitTs, changes }] }
 }

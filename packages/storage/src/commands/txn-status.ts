@@ -55,7 +55,10 @@ const txnHeartbeatRequestCheck = is.object<TxnHeartbeatRequest>({
   adviseLockTtlMs: is.anyNumber,
 })
 
-/** Implements KvCheckTxnStatus. Throws TxnNotFoundError if there is no trace of the transaction and `rollbackIfNotExist` is false. */
+/**
+ * Implements KvCheckTxnStatus. Throws TxnNotFoundError if the transaction has neither a lock nor a write record and
+ * `rollbackIfNotExist` is false.
+ */
 export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteCommand<TxnStatus> {
   checkArgument('request', request, checkTxnStatusRequestCheck)
   const key = encodeKey(request.primary)
@@ -74,7 +77,8 @@ export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteComm
       const isAhead = () => [callerStartTs, currentTs].some((ts) => ts !== maxTimestamp && ts > bound.limit)
       const mayPush = callerStartTs !== 0n && callerStartTs !== maxTimestamp
       if (mayPush && isAhead()) yield* wait(bound.refresh())
-      // A reader in the future waits for the lock. If it pushed `minCommitTs` there, the transaction could not commit.
+      // A reader with a future timestamp must wait for the lock. Pushing `minCommitTs` into the future would prevent
+      // the transaction from committing.
       const effectiveRequest = mayPush && isAhead() ? { ...request, callerStartTs: 0n } : request
       const txn = new MvccTxn(lockTs)
       const status = yield* checkTxnStatus(reader, txn, key, effectiveRequest)
@@ -90,7 +94,10 @@ export interface CheckSecondaryLocksRequest {
   readonly startTs: Timestamp
 }
 
-/** The locks if all keys are locked. Otherwise the state of the transaction, according to the first key without its lock. */
+/**
+ * The locks, if all keys are locked. Otherwise the transaction's status, as determined from the first key that is not
+ * locked by it.
+ */
 export type CheckSecondaryLocksResponse =
   | { readonly type: 'locked'; readonly locks: readonly LockInfo[] }
   | { readonly type: 'committed'; readonly commitTs: Timestamp }

@@ -14,8 +14,8 @@ import { unixSeconds } from '../unix-seconds.ts'
 import type { GarbageKind, GarbageRange, GarbageRemoval, GarbageRemovalResponse } from './garbage-kind.ts'
 
 /**
- * Expired raw values, for API versions without raw MVCC. They are deleted under their keys' latches, so puts must
- * acquire these latches too. Otherwise a new value could be written between the expiry check and the deletion.
+ * Finds and deletes expired raw values, for API versions without raw MVCC. Deletion holds the keys' latches, so puts
+ * must acquire these latches too. Otherwise a new value could be written between the expiry check and the deletion.
  */
 export function expiredValues(apiVersion: ApiVersion, clock: Clock, cf: Exclude<ColumnFamily, 'raft'>): GarbageKind {
   const isExpired = (value: Uint8Array) => apiVersion.decodeRawValue(value, unixSeconds(clock)) === undefined

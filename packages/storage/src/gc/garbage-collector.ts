@@ -26,10 +26,10 @@ export interface GarbageCollectorDeps {
 }
 
 export interface GarbageCollectorOptions {
-  /** Keys with garbage that are latched at a time. */
+  /** Maximum number of keys that one GC batch latches. */
   readonly batchKeyCount: number
   /**
-   * Soft size limit of a write: the record that reaches it is still included. Small writes let other commands run in
+   * Soft limit on the size of one write, which the last record may exceed. Small writes let other commands run in
    * between.
    */
   readonly maxWriteBytes: number
@@ -37,19 +37,22 @@ export interface GarbageCollectorOptions {
   readonly sliceMs: number
 }
 
-/** TiKV's values. `sliceMs` is the same as for reads. */
+/** TiKV's defaults. `sliceMs` matches the time slice of reads. */
 export const defaultGarbageCollectorOptions: GarbageCollectorOptions = {
   batchKeyCount: 512,
   maxWriteBytes: KiB(32),
   sliceMs: 5,
 }
 
-/** Number of keys to search in one snapshot. This takes less than a millisecond, so the snapshots do not delay the engine's compactions. */
+/**
+ * Number of keys scanned per snapshot. Such a scan takes less than a millisecond, so the snapshot does not hold back
+ * compaction.
+ */
 const scanKeyCount = 128
 
-/** The result of one step. */
+/** The result of one GC batch. */
 export interface CollectedBatch {
-  /** Garbage is left only at or above this stored key. `undefined`: there is none in the range. */
+  /** Encoded key at which the next batch starts; `undefined` if the range is finished. */
   readonly next: Uint8Array | undefined
   readonly deletedCount: number
 }
@@ -62,7 +65,7 @@ export class GarbageCollector {
   readonly #slice: TimeSlice
   readonly #versions: Counter
 
-  /** Aborting `signal` makes a running step reject. */
+  /** Aborting `signal` makes a running `collect` call reject. */
   constructor(deps: GarbageCollectorDeps, options: GarbageCollectorOptions, signal: AbortSignal) {
     this.#deps = deps
     this.#options = options
@@ -75,7 +78,7 @@ export class GarbageCollector {
     })
   }
 
-  /** Collects the first batch of `[start, end)`: stored keys, where an empty end is unbounded. */
+  /** Runs GC on the first batch of keys in `[start, end)`. The bounds are encoded keys; an empty `end` is unbounded. */
   async collect(kind: GarbageKind, start: Uint8Array, end: Uint8Array): Promise<CollectedBatch> {
     const region = firstRegionAfter(start, this.#deps.ledRegions())
     if (region === undefined || !isBefore(region.startKey, end)) return { next: undefined, deletedCount: 0 }
@@ -124,7 +127,7 @@ export class GarbageCollector {
   }
 }
 
-/** The key at which to resume once everything below `done` is collected; `undefined` at the end of the range. */
+/** The key at which to resume after GC has processed all keys below `done`; `undefined` at the end of the range. */
 function resumeKey(done: Uint8Array, end: Uint8Array): Uint8Array | undefined {
   return done.length === 0 || !isBefore(done, end) ? undefined : done
 }

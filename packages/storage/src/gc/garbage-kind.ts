@@ -16,20 +16,20 @@ export interface GarbageRemoval {
   readonly regionId: RegionId
   /** Stored keys that have garbage, without timestamps. At least one. */
   readonly keys: readonly Uint8Array[]
-  /** Soft size limit of the write: the record that reaches it is still included. */
+  /** Soft limit on the size of the write, which the last record may exceed. */
   readonly maxWriteBytes: number
-  /** After this long, the command stops processing keys and writes the changes it has. */
+  /** Time limit. When it is reached, the command stops processing keys and writes the changes made so far. */
   readonly sliceMs: number
 }
 
 export interface GarbageRemovalResponse {
-  /** Number of keys, counted from the first, that have no garbage left. The others need another command. */
+  /** Number of leading keys that were fully processed. The remaining keys need another command. */
   readonly completedCount: number
   readonly foundCount: number
   readonly deletedCount: number
 }
 
-/** One kind of garbage: how it is found, and how it is removed. */
+/** Finds and deletes one kind of garbage: old transactional versions, old raw versions or expired raw values. */
 export interface GarbageKind {
   /** Label `cf` of the metrics. */
   readonly name: 'write' | 'default' | 'lock'

@@ -8,7 +8,7 @@ import { compareBytes, emptyBytes, type Timestamp } from '@stratakv/core'
  */
 export class GcSweep {
   #safePoint: Timestamp
-  /** Encoded key up to which this pass is done. Empty: the first key. */
+  /** Encoded key at which this pass continues. Empty means the start of the key space. */
   #position: Uint8Array = emptyBytes
   /** Encoded exclusive end of this pass. Empty: unbounded. */
   #end: Uint8Array = emptyBytes
@@ -33,7 +33,7 @@ export class GcSweep {
     return { start: this.#position, end: this.#end }
   }
 
-  /** Continues with a higher safe point. Must not be called while part of `remaining` is being collected. */
+  /** Switches to a higher safe point. Must not be called while a GC batch is running. */
   raise(safePoint: Timestamp): void {
     this.#safePoint = safePoint
     this.#rewindEnd = this.#position.length === 0 ? undefined : this.#position

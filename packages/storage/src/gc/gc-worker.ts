@@ -24,7 +24,7 @@ import { txnGarbage } from './txn-garbage.ts'
 
 export interface GcWorkerDeps extends GarbageCollectorDeps {
   readonly placementDriver: Pick<PlacementDriver, 'gcSafePoint'>
-  /** Default: only the records of transactions have versions. */
+  /** If omitted, only transactional data is treated as multi-versioned. */
   readonly apiVersion?: ApiVersion
   /** Event callback for logging. Called synchronously; must not throw. */
   onEvent(event: GcEvent): void
@@ -92,7 +92,7 @@ export class GcWorker {
   readonly #collector: GarbageCollector
   /** Highest safe point that PD has returned. */
   #seen: Timestamp | undefined
-  /** Safe point to collect up to. It has been known for one interval. */
+  /** The safe point that GC runs with. It was first seen at least one poll interval ago. */
   #target: Timestamp | undefined
   #sweep: GcSweep | undefined
   #timer: Timer | undefined
@@ -158,7 +158,7 @@ export class GcWorker {
     if (this.#sweep !== undefined) this.#sweeping ??= this.#run(this.#sweep)
   }
 
-  /** @param safePoint a safe point that has been known for one interval */
+  /** @param safePoint a safe point that was first seen at least one poll interval ago */
   #begin(safePoint: Timestamp): void {
     if (this.#target !== undefined && safePoint <= this.#target) return
     // The first safe point does not trigger GC: its garbage was collected before the store started, or will be when
@@ -177,7 +177,8 @@ export class GcWorker {
     onEvent({ type: 'begun', safePoint: sweep.safePoint })
     try {
       while (!sweep.isDone) {
-        // Change the safe point only between two batches: a batch that was collected for the old one is not done for the new one.
+        // Switch the safe point only between batches. Otherwise a batch that ran with the old safe point would count
+        // as done for the new one.
         if (this.#target !== undefined && this.#target > sweep.safePoint) sweep.raise(this.#target)
         deletedCount += await this.#step(sweep)
       }
@@ -207,7 +208,7 @@ export class GcWorker {
     return deletedCount
   }
 
-  /** The kind of garbage found in the keys from `start` up to `limit`; an empty limit is unbounded. */
+  /** The GC strategy for the keys from `start` up to the returned `limit`; an empty limit is unbounded. */
   #garbageAt(start: Uint8Array, safePoint: Timestamp): { readonly kind: GarbageKind; readonly limit: Uint8Array } {
     const { apiVersion, clock } = this.#deps
     const range = apiVersion?.rawVersions?.range

@@ -7,9 +7,9 @@ import { unixSeconds } from '../unix-seconds.ts'
 import type { GarbageKind, GarbageRemoval, GarbageRemovalResponse } from './garbage-kind.ts'
 
 /**
- * Versions of raw keys that no reader at or above the safe point needs. Of the versions up to the safe point, only the
- * newest is kept. If that is a tombstone or has expired, it is deleted too, but last, because it hides the older
- * versions. (TiKV's compaction filter also drops versions that a read at the safe point would see.)
+ * Finds and deletes the versions of raw keys that no reader at or above the safe point needs. Of the versions up to the
+ * safe point, only the newest is kept. If that is a tombstone or has expired, it is deleted too, but last, because it
+ * hides the older versions. (TiKV's compaction filter also drops versions that a read at the safe point would see.)
  */
 export function rawGarbage(apiVersion: ApiVersion, clock: Clock, safePoint: Timestamp): GarbageKind {
   const isLive = (record: Uint8Array) => apiVersion.decodeRawValue(record, unixSeconds(clock)) !== undefined
@@ -59,7 +59,8 @@ function* removeVersions(
       if (isPromise(sought)) yield* settle(sought)
       let dead: Uint8Array | undefined
       for (let isNewest = true; cursor.valid && isVersionOf(cursor.key, key); isNewest = false) {
-        // The next command resumes at this key. It finds the newest version again, and fewer older ones.
+        // The next command resumes at this key. The newest version is still there, so it continues with the remaining
+        // older versions.
         if (writeBytes >= maxWriteBytes) return result()
         foundCount++
         if (!isNewest) remove(cursor.key)

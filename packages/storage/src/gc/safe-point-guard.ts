@@ -23,8 +23,8 @@ const safePointGuardDepsCheck = is.object<SafePointGuardDeps>({
 })
 
 /**
- * Rejects timestamps below the GC safe point. Every GC worker waits {@link maxSafePointAgeMs} before it acts on a safe point, so a value that
- * was requested less than that ago also covers what other stores have collected.
+ * Rejects timestamps below the GC safe point. Every GC worker waits {@link maxSafePointAgeMs} before it uses a new safe
+ * point, so a cached value younger than that is at least as high as the safe point that any store has run GC with.
  */
 export class SafePointGuard {
   readonly #deps: SafePointGuardDeps
@@ -42,7 +42,10 @@ export class SafePointGuard {
     this.#lifeTimeMs = lifeTimeMs
   }
 
-  /** Polls PD until `close`. Resolves when the first request has ended. Never rejects: the GC worker reports the same failures. */
+  /**
+   * Polls PD until `close`. Resolves when the first request has completed. Never rejects, because the GC worker already
+   * reports these failures.
+   */
   async start(): Promise<void> {
     await this.gcSafePoint().catch(() => {})
     if (!this.#isClosed) this.#timer = this.#deps.clock.after(maxSafePointAgeMs / 2, () => void this.start())

@@ -20,10 +20,10 @@ export interface TtlSweeperDeps extends GarbageCollectorDeps {
 
 export type TtlSweepEvent =
   | { readonly type: 'finished'; readonly deletedCount: number; readonly durationMs: number }
-  /** The sweep stopped because of an error. The next one restarts from the first key. */
+  /** The TTL check stopped because of an error. The next check restarts from the first key. */
   | { readonly type: 'interrupted'; readonly error: unknown }
 
-/** Maximum delay before the first sweep, because a store may restart more often than the sweep interval. */
+/** Maximum delay before the first TTL check, because a store may restart more often than the check interval. */
 const maxFirstSweepMs = 10 * 60 * 1000
 
 const ttlSweeperDepsCheck = is.object<TtlSweeperDeps>({
@@ -46,12 +46,12 @@ export class TtlSweeper {
   readonly #collector: GarbageCollector
   readonly #expired: Counter
   #intervalMs: number
-  /** When the wait for the next sweep began. */
+  /** When the wait for the next check began. */
   #waitsSince: Instant = 0
   #timer: Timer | undefined
   #sweeping: Promise<void> | undefined
 
-  /** @param intervalMs `storage.ttl-check-poll-interval`: time from the end of one sweep to the next */
+  /** @param intervalMs `storage.ttl-check-poll-interval`: time from the end of one check to the start of the next */
   constructor(deps: TtlSweeperDeps, intervalMs: number) {
     checkArgument('deps', deps, ttlSweeperDepsCheck)
     checkArgument('intervalMs', intervalMs, is.anyNumber)
@@ -72,7 +72,7 @@ export class TtlSweeper {
     this.#wait(Math.min(maxFirstSweepMs, this.#intervalMs))
   }
 
-  /** Changes the interval, including for the sweep that is already scheduled. */
+  /** Changes the interval, including for the check that is already scheduled. */
   changeInterval(intervalMs: number): void {
     checkArgument('intervalMs', intervalMs, is.anyNumber)
     if (intervalMs === this.#intervalMs) return
@@ -82,7 +82,7 @@ export class TtlSweeper {
     this.#wait(Math.max(0, this.#waitsSince + intervalMs - this.#deps.clock.now()))
   }
 
-  /** Resolves when the last write of a running sweep has ended. Idempotent. */
+  /** Resolves when the last write of a running check has completed. Idempotent. */
   async close(): Promise<void> {
     this.#stop.abort()
     this.#timer?.cancel()

@@ -3,7 +3,7 @@ import { scanGarbage } from '@stratakv/mvcc'
 import { gcKeysCommand } from '../commands/gc-keys.ts'
 import type { GarbageKind } from './garbage-kind.ts'
 
-/** Records of transactions that no reader at or above the safe point can see. */
+/** Finds and deletes the transactional versions that no reader at or above the safe point can see. */
 export function txnGarbage(safePoint: Timestamp): GarbageKind {
   return {
     name: 'write',

@@ -101,7 +101,7 @@ export class ApiMigration {
     while (view.state.phase === 'copying') {
       // Fail early on blockers that copying, which can take hours, will not resolve.
       throwIfBlocked(persistentBlockers(view))
-      // A store that restarts verifies its keys again.
+      // A restarted store verifies its keys again, so copying can become incomplete again.
       await this.awaitCopied(signal)
       await this.#awaitReports(signal)
       view = await this.view()
@@ -128,7 +128,8 @@ export class ApiMigration {
     if (isCommitted(state)) {
       throw new MigrationRejectedError('cannot roll back the migration', ['it is already committed'])
     }
-    // No copies exist until the key check has passed, so any data in the target range belongs to a client.
+    // No copies exist before the key check has passed, so skip the cleanup: any data in the target range belongs to a
+    // client.
     if (state.phase === 'preparing') await this.#transition('preparing', 'none')
     else if (state.phase !== 'none' && state.phase !== 'returning') await this.#transition(state.phase, 'returning')
     await this.#awaitPhase(['none'], signal)
@@ -136,8 +137,8 @@ export class ApiMigration {
   }
 
   /**
-   * Resolves when every store has sent a fresh report. The last report of an unreachable store still says that its keys
-   * are copied, and committing on that basis would leave raw requests blocked on that store.
+   * Resolves when every store has sent a new report. The last report of an unreachable store still shows its keys as
+   * copied, and committing on that basis would leave raw requests blocked on that store.
    */
   async #awaitReports(signal: AbortSignal | undefined): Promise<void> {
     const { records } = this.#deps

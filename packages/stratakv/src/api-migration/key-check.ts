@@ -15,7 +15,7 @@ export interface BlockingKey {
 export interface KeyCheck {
   /** Number of raw keys that would be migrated. */
   readonly rawKeyCount: number
-  /** Number of TiDB versions and locks, which are left unchanged. */
+  /** Number of TiDB MVCC versions and locks. The migration leaves them unchanged. */
   readonly tidbKeyCount: number
   readonly blockingKeys: readonly BlockingKey[]
   /** Total number of blocking keys, including those that are not listed. */

@@ -6,7 +6,7 @@ export interface BackupProgress {
   readonly phase: BackupPhase
   /** Number of pairs processed so far, including those from earlier runs of the same backup. */
   readonly count: number
-  /** Size of the keys and values of these pairs. */
+  /** Total size of the keys and values processed so far. */
   readonly bytes: number
   /** Total size of all keys and values, if known in advance. */
   readonly bytesTotal: number | undefined

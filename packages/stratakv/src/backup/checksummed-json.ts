@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import type { FileSystem } from '@stratakv/core'
 import { BackupCorruptedError } from './errors.ts'
 
-/** Larger files are rejected. The manifest of a 10 TiB backup is smaller than this. */
+/** Maximum size of a JSON file that is read. It is enough for the manifest of a 10 TiB backup. */
 const maxFileBytes = 64 * 1024 * 1024
 const checksumPattern = /,"sha256":"([0-9a-f]{64})"\}\n$/
 

@@ -18,7 +18,7 @@ export interface ScanRequest {
  */
 export interface Cluster {
   readonly clusterId: ClusterId
-  /** Name of the keyspace that holds the keys. Omitted for API V1. */
+  /** Name of the keyspace to back up or restore. Omitted for API V1. */
   readonly keyspace?: string | undefined
   /** Whether the cluster has TTL enabled for raw values. */
   hasTtl(): Promise<boolean>
@@ -26,8 +26,8 @@ export interface Cluster {
   timestamp(): Promise<Timestamp>
   /**
    * Sets a service safe point for `ttlSeconds`, so that GC keeps the versions that a read at `ts` needs. `name` is
-   * unique to the backup, and a TTL of 0 removes the safe point. Resolves to the cluster's safe point: if that is
-   * greater than `ts`, versions may already have been collected.
+   * unique to the backup, and a TTL of 0 removes the safe point. Resolves to the cluster's safe point. If that is
+   * greater than `ts`, the versions may already have been garbage-collected.
    */
   protect(name: string, ts: Timestamp, ttlSeconds: number): Promise<Timestamp>
   /** Reads pairs in ascending key order, in batches of any size. The caller may retain the buffers. */

@@ -4,10 +4,7 @@ import { type Checksum, compareBytes, MiB, putVarint, VarintCursor, varintBytes,
 import { BackupCorruptedError, BackupTooNewError } from './errors.ts'
 import type { Pair } from './pair-sum.ts'
 
-/*
- * Encodes and decodes data files. FORMAT.md has the grammar and a worked example. All integers are little-endian. Never change these
- * numbers.
- */
+/* Encodes and decodes data files. FORMAT.md has the grammar and a worked example. All integers are little-endian. The constants below are part of the on-disk format and must never change. */
 
 /** ASCII "STRATABK". */
 const magic = Uint8Array.of(0x53, 0x54, 0x52, 0x41, 0x54, 0x41, 0x42, 0x4b)
@@ -36,14 +33,15 @@ const plainPairs: PairEncoding = { canExpire: false }
 
 const deflate = promisify(deflateRaw)
 const inflate = promisify(inflateRaw)
-/** The fastest level, because the cluster keeps serving clients during a backup. */
+/** Uses the fastest compression level, because a backup competes for CPU with the running cluster. */
 const deflateLevel = 1
 
-/** Size of an expiry time, which is in Unix seconds. */
+/** Encoded size of an expiry time (Unix seconds). */
 const expiryBytes = 8
 
 /**
- * @param fileNumber starts at 1, in key order
+ * Encodes the header of a data file.
+ * @param fileNumber 1-based position of the file in key order
  * @param version 1, or 2 for a file whose pairs can expire
  */
 export function encodeFileHeader(checksum: Checksum, fileNumber: number, version = 1): Uint8Array {
@@ -217,8 +215,8 @@ async function decompress(
 }
 
 /**
- * Decodes the pairs of an uncompressed block as views into its buffer. @throws the error that `corrupted` creates, if
- * the block is malformed or `count` is wrong
+ * Decodes the pairs of an uncompressed block as views into its buffer. @throws the result of `corruptionError` if the
+ * block is malformed or `count` is wrong
  */
 export function decodePairs(
   plain: Uint8Array,

@@ -15,7 +15,7 @@ import { BackupCorruptedError, ScanOrderError } from './errors.ts'
 import { type DataFileEntry, dataFileName, isDataFileName } from './manifest.ts'
 import { equalSums, type Pair, PairChecksummer } from './pair-sum.ts'
 
-/** Target uncompressed block size. Blocks are read whole, so they must be small, but larger ones compress better. */
+/** Target uncompressed block size: a trade-off between memory use (a block is read whole) and compression ratio. */
 const blockBytesTarget = KiB(256)
 
 export interface DataFileDeps {

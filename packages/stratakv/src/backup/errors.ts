@@ -15,7 +15,7 @@ export class BackupCorruptedError extends StrataError {
   }
 }
 
-/** A newer version wrote the backup, in a format that this version cannot read. */
+/** The backup was written by a newer release, in an unsupported format version. */
 export class BackupTooNewError extends StrataError {
   readonly code = 'BACKUP_TOO_NEW'
   readonly path: string
@@ -65,7 +65,9 @@ export class BackupResumeError extends StrataError {
   }
 }
 
-/** The GC safe point has passed the backup timestamp, so versions that the backup needs may have been collected. */
+/**
+ * The GC safe point has passed the backup timestamp, so versions that the backup needs may have been garbage-collected.
+ */
 export class SnapshotLostError extends StrataError {
   readonly code = 'BACKUP_SNAPSHOT_LOST'
   readonly ts: Timestamp
@@ -123,7 +125,7 @@ export class RestoreVersionError extends StrataError {
   }
 }
 
-/** It could not be determined whether the cluster has TTL enabled. */
+/** Failed to detect whether the cluster has TTL enabled. */
 export class TtlUnknownError extends StrataError {
   readonly code = 'BACKUP_TTL_UNKNOWN'
   constructor(options?: ErrorOptions) {

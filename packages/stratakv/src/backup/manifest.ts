@@ -13,7 +13,10 @@ export const manifestName = 'backup.json'
 export const progressName = 'progress.json'
 export const lockName = 'LOCK'
 const product = 'stratakv-backup'
-/** Format 1 has no API versions. It is still written for backups of API V1, so that older versions can read them. */
+/**
+ * Latest manifest format version. Format 1 has no `apiVersion` field. It is still written for API V1 backups, so that
+ * older releases can read them.
+ */
 const manifestFormat = 2
 
 /**
@@ -40,11 +43,11 @@ export interface DataFileEntry {
 
 /** Describes a backup and lists its files. While the backup is in progress, only finished files are listed. */
 export interface Manifest {
-  /** Random hex digits. */
+  /** Random backup ID, in hex. */
   readonly id: string
   readonly mode: BackupMode
   readonly apiVersion: BackupApiVersion
-  /** Name of the keyspace, for `v2`; otherwise empty. Keys do not contain it. */
+  /** Keyspace name for `v2`, otherwise empty. Keys are stored without the keyspace prefix. */
   readonly keyspace: string
   readonly clusterId: ClusterId
   /** Timestamp of a transactional backup; 0 for a raw one. */
@@ -168,7 +171,7 @@ function asObject(path: string, value: unknown): Record<string, unknown> {
   return value as Record<string, unknown>
 }
 
-/** Reads typed fields from a JSON object. Its checksum has been verified, so an invalid field was written that way. */
+/** Reads typed fields from a JSON object and throws `BackupCorruptedError` for a missing or invalid field. */
 export class FieldReader {
   readonly #path: string
   readonly fields: Record<string, unknown>

@@ -8,7 +8,7 @@ import { assert, type Instant } from '@stratakv/core'
 export class RateLimit {
   readonly #bytesPerMs: number
   readonly #burstMs = 100
-  /** The time at which the bytes consumed so far are within the limit. */
+  /** Earliest time at which more bytes can be sent without exceeding the rate. */
   #nextFreeAt = Number.NEGATIVE_INFINITY
 
   /** @param bytesPerSecond above 0; Infinity for no limit */

@@ -10,7 +10,8 @@ export interface ExpiryClient {
 /** Maximum number of concurrent TTL requests. */
 const maxCallsInFlight = 64
 /**
- * Maximum number of rounds for a key that keeps changing. After that, its last value is paired with the last TTL read.
+ * Maximum number of read attempts for a key that keeps changing. After the last attempt, the latest value is paired
+ * with the latest TTL.
  */
 const maxRounds = 4
 

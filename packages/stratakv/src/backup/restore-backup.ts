@@ -80,7 +80,7 @@ export async function restoreBackup(deps: RestoreDeps, options: RestoreOptions):
   return manifest
 }
 
-/** A pair that expires within this time may already have expired on the store. */
+/** Allowed clock skew. A pair that expires within this time may already have expired on the store. */
 const maxClockDriftSeconds = 60
 
 class RestoreRun {
@@ -218,7 +218,7 @@ class RestoreRun {
     meter.finish()
   }
 
-  /** The clocks of the stores decide when a value expires, and they may be ahead. */
+  /** Whether the pair may have expired already. Expiry depends on the stores' clocks, which may be ahead of PD's. */
   async #mayHaveExpired({ expiresAt = 0 }: Pair): Promise<boolean> {
     if (expiresAt === 0) return false
     const nowSeconds = physicalMs(await this.#deps.cluster.timestamp()) / 1000

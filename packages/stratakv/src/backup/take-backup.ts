@@ -45,16 +45,16 @@ export interface BackupDeps {
 }
 
 export interface BackupOptions {
-  /** The backup directory: new, empty, or containing the same backup after an interruption. */
+  /** The backup directory. It must be new, empty, or contain an interrupted run of the same backup. */
   readonly directory: string
   readonly mode: BackupMode
   readonly range: KeyRange
   /** Timestamp of a transactional backup. Must not be older than the GC safe point. Default: now. */
   readonly at?: Timestamp
-  /** Version of the software, for the manifest. */
+  /** StrataKV version to record in the manifest. */
   readonly version: string
   readonly compress: boolean
-  /** A data file is closed once it reaches this size. An interrupted backup repeats at most one file. */
+  /** Target size of a data file. After an interruption, at most one file is written again. */
   readonly maxFileBytes: number
   /**
    * TTL of the service safe point that protects the timestamp from GC. An interrupted backup must resume within this
@@ -70,7 +70,10 @@ export const defaultBackupOptions = {
   protectSeconds: 3600,
 } as const satisfies Partial<BackupOptions>
 
-/** Bounds of `maxFileBytes`. Larger files lose more work on interruption; smaller ones result in too many files. */
+/**
+ * Allowed range of `maxFileBytes`. Larger files lose more work on an interruption, and smaller files become too
+ * numerous.
+ */
 export const fileBytesLimits = { min: MiB(1), max: GiB(4) } as const
 
 /**
@@ -200,7 +203,8 @@ class BackupRun {
     const { fs } = this.#deps
     const { directory } = this.#options
     await this.#protect()
-    // A resumed backup writes this too: corrupted files must be unlisted before they are rewritten.
+    // A resumed backup also rewrites the progress file, because corrupted files must be removed from it before they
+    // are written again.
     await writeManifest(fs, directory, progressName, this.#manifest)
     if (isResumed) await this.#removeUnlisted()
     await this.#readAll()
@@ -214,7 +218,7 @@ class BackupRun {
     return this.#manifest
   }
 
-  /** Removes unlisted data files, partial or complete, left behind by an interruption. */
+  /** Removes data files, partial or complete, that an interruption left behind and the progress file does not list. */
   async #removeUnlisted(): Promise<void> {
     const { fs } = this.#deps
     const { directory } = this.#options
@@ -250,7 +254,7 @@ class BackupRun {
       }
       if (writer !== undefined) await this.#recordFile(await writer.finish())
     } catch (error) {
-      // The incomplete file stays. The next run removes it.
+      // Leave the incomplete file for the next run to remove.
       await writer?.close()
       throw error
     }
@@ -273,7 +277,8 @@ class BackupRun {
   }
 
   /**
-   * Protects the timestamp from garbage collection. @throws SnapshotLostError if the safe point has already passed it
+   * Sets the service safe point to the backup timestamp. @throws SnapshotBelowSafePointError if the GC safe point has
+   * already passed that timestamp
    */
   async #protect(): Promise<void> {
     const { clock, cluster } = this.#deps

@@ -17,7 +17,7 @@ export async function readTtlSetting(placementDriver: Pick<PlacementDriver, 'sto
     try {
       const response = await fetch(`http://${statusAddress}/config`, { signal: AbortSignal.timeout(timeoutMs) })
       const config = (await response.json()) as { readonly storage?: { readonly 'enable-ttl'?: unknown } }
-      // A store without this key is older than API V1TTL.
+      // A store without this config key predates API V1TTL.
       return config.storage?.['enable-ttl'] === true
     } catch (error) {
       cause = error

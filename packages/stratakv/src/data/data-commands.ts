@@ -7,7 +7,7 @@ import { type KeyFormat, keyFormat } from './key-format.ts'
 
 /** Dependencies of the data commands, for a single `stratakv` invocation or a whole shell session. */
 export interface DataDeps {
-  /** Calls `work` with access to the keys selected by the flags of `command`. */
+  /** Calls `work` with a client for the cluster, keyspace and key mode that the flags of `command` select. */
   run(command: Command, work: (keys: KeyAccess) => Promise<void>): Promise<void>
   print(line: string): void
   /** Prints a message that is not part of the result. */
@@ -45,7 +45,7 @@ class FlagConflictError extends StrataError {
 
 const maxScanLimit = 999_999
 
-/** `get`, `put`, `scan` and `delete`. */
+/** Creates the `get`, `put`, `scan` and `delete` commands. */
 export function dataCommands(deps: DataDeps): Command[] {
   const { run, print } = deps
   const createCommand = (name: string, description: string) =>

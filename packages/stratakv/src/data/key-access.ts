@@ -1,7 +1,7 @@
 import type { KeyRangeInput, KeyValue, TikvClient } from '@stratakv/client'
 import type { Timestamp } from '@stratakv/core'
 
-/** `txn` for transactional keys, `raw` for raw keys. A cluster can have both, but neither can be read as the other. */
+/** `txn` for transactional keys, `raw` for raw keys. A cluster can hold both kinds, but each API reads only its own. */
 export type KeyMode = 'txn' | 'raw'
 
 export interface KeyScanOptions {

@@ -7,7 +7,7 @@ export interface KeyFormat {
   write(bytes: Uint8Array): string
 }
 
-/** Prints text unchanged and escapes all other bytes as `\x00`. */
+/** Prints text unchanged and escapes all other bytes as `\xNN`. */
 const escapedFormat: KeyFormat = { read: fromEscapedText, write: toEscapedText }
 
 const hexFormat: KeyFormat = {

@@ -24,12 +24,15 @@ export class DrainWaitError extends StrataError {
 export interface StoreDrainerDeps {
   readonly pd: PdHttp
   readonly clock: Clock
-  /** Receives a description of the pending condition, several times per second. */
+  /** Called several times per second with a description of what the command is waiting for. */
   readonly onProgress: (text: string) => void
 }
 
 const pollIntervalMs = 250
-/** With fewer other stores, a region with three replicas loses quorum while one store is stopped. */
+/**
+ * Minimum number of other running stores. Below it, a region with three replicas loses quorum when the drained store
+ * stops.
+ */
 const minOtherStores = 2
 
 /** Evicts the leaders from a store before it is stopped, and waits for it to recover. */
@@ -54,8 +57,8 @@ export class StoreDrainer {
   }
 
   /**
-   * Starts evicting the store's leaders. Returns `already-evicted` if an eviction that is not a drain already exists;
-   * that eviction is left unchanged and does not end by itself.
+   * Starts evicting the store's leaders. Returns `already-evicted` if the store has an `evict-leader-scheduler` entry
+   * that was not created by a drain. That entry is left unchanged and does not expire.
    * @throws UndrainableStoreError, and any `PdHttp` error
    */
   async begin(target: PdStore, seconds: number): Promise<'drained' | 'already-evicted'> {
@@ -111,7 +114,7 @@ export class StoreDrainer {
       const drain = drainOf(found)
       if (drain !== undefined) {
         if (drain.startTimestamp === (found.store.start_timestamp ?? 0)) return 'it has not restarted yet'
-        // A StrataKV store ends its own drain, but TiKV does not support drains.
+        // A StrataKV store ends its own drain after a restart. A TiKV store does not, so end it here.
         await this.#drains.end(id)
       }
       if (found.store.state_name !== 'Up') return `it is ${found.store.state_name}`
@@ -132,7 +135,10 @@ export class StoreDrainer {
     return (await this.#deps.pd.get<PdRegions>(`/regions/store/${id}`)).regions ?? []
   }
 
-  /** Polls `check` until it reports no blocker. Failed requests are retried, because PD may be changing its leader. */
+  /**
+   * Polls `check` until it returns `undefined` instead of a reason to keep waiting. Failed requests are retried,
+   * because a PD leader election may be in progress.
+   */
   async #pollUntil(what: string, timeoutMs: number, check: () => Promise<string | undefined>): Promise<void> {
     const { clock, onProgress } = this.#deps
     const startedAt = clock.now()

@@ -2,7 +2,7 @@ import { checkLog, type LogCheckReport } from '@stratakv/raft-engine/tools'
 import { Command } from 'commander'
 import { type LogFlags, logExitCodes, mebibytes, pluralize, runOnLog, withLogFlags } from './log-command.ts'
 
-/** `stratakv raft-engine check PATH`. */
+/** Defines `stratakv raft-engine check PATH`. */
 export function checkCommand(): Command {
   return withLogFlags(new Command('check'))
     .description('Check a log for corruption. Read-only.')

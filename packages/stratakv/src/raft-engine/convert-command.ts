@@ -6,7 +6,7 @@ interface ConvertFlags extends LogFlags {
   readonly formatVersion: '1' | '2'
 }
 
-/** `stratakv raft-engine convert PATH TARGET`. */
+/** Defines `stratakv raft-engine convert PATH TARGET`. */
 export function convertCommand(): Command {
   return withLogFlags(new Command('convert'))
     .description('Copy a log to another format version, then verify the copy against the original.')

@@ -10,7 +10,7 @@ interface DumpFlags extends LogFlags {
   readonly payloads?: boolean
 }
 
-/** `stratakv raft-engine dump PATH`. */
+/** Defines `stratakv raft-engine dump PATH`. */
 export function dumpCommand(): Command {
   return withLogFlags(new Command('dump'))
     .description('Print every record of a log in recovery order. Read-only.')

@@ -16,7 +16,7 @@ interface RepairFlags extends LogFlags {
   readonly apply?: boolean
 }
 
-/** `stratakv raft-engine repair PATH`. */
+/** Defines `stratakv raft-engine repair PATH`. */
 export function repairCommand(): Command {
   return withLogFlags(new Command('repair'))
     .description('Print a plan to repair a corrupted log so that it can be opened. Use --apply to execute it.')
@@ -98,5 +98,5 @@ function formatHole({ regionId, lastGoodIndex, nextIndex, path, offset }: LogHol
 function summaryOf(fileCount: number, unresolvedCount: number, isApplied: boolean): string {
   if (unresolvedCount > 0) return `${unresolvedCount} unresolved; nothing was changed`
   if (fileCount === 0) return 'nothing to do'
-  return isApplied ? 'done' : `${fileCount} to change; run again with --apply`
+  return isApplied ? 'done' : `${fileCount} file(s) to modify; run again with --apply`
 }

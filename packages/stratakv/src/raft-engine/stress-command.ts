@@ -27,7 +27,7 @@ class LogExistsError extends StrataError {
   }
 }
 
-/** `stratakv raft-engine stress <dir>`. */
+/** Defines `stratakv raft-engine stress <dir>`. */
 export function stressCommand(): Command {
   return new Command('stress')
     .description('Benchmark a disk with a Raft log read and write workload.')

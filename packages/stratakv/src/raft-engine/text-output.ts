@@ -1,4 +1,3 @@
-/** Output is buffered up to this many characters. */
 const flushChars = 64 * 1024
 
 /**

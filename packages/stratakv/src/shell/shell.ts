@@ -87,7 +87,10 @@ export class Shell {
     }
   }
 
-  /** Created for each line, because commander would retain the flags of the previous line. */
+  /**
+   * Builds the command parser. It is rebuilt for each line, because commander would retain the flags of the previous
+   * line.
+   */
   #commands(): Command {
     const { output, errors, client } = this.#deps
     const switchTo = (mode: KeyMode, description: string) =>

@@ -19,7 +19,7 @@ export interface StoreSample {
   readonly regionCount: number
   /** Free space with its unit, such as `1.8TiB`. */
   readonly available: string
-  /** A string is the reason why the metrics could not be fetched. */
+  /** The store's metrics, or an error message if they could not be fetched. */
   readonly metrics: readonly Sample[] | string
 }
 
@@ -27,7 +27,7 @@ export interface StoreSample {
 export interface RegionSample {
   readonly id: number
   readonly storeId: number
-  /** Hexadecimal, as stored. */
+  /** Encoded start key, in hex. */
   readonly startKey: string
   readonly writtenBytes: number
   readonly readBytes: number
@@ -51,7 +51,7 @@ export interface SampleDeps {
   readonly security: ChannelSecurityOptions | undefined
 }
 
-/** A store that does not respond within this time is shown without metrics. */
+/** Per-store request timeout. A store that times out is shown without metrics. */
 const requestTimeoutMs = 3000
 const maxRegionCount = 50
 

@@ -41,7 +41,7 @@ export interface CommandRow {
 
 const duration = 'tikv_grpc_msg_duration_seconds'
 
-/** @param before an earlier sample of the same cluster */
+/** Computes the activity between two samples of the same cluster. */
 export function topView(before: ClusterSample, after: ClusterSample): TopView {
   const seconds = (after.takenAt - before.takenAt) / 1000
   const earlier = new Map(before.stores.map((store) => [store.id, store]))

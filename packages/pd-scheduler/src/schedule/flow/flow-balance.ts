@@ -11,9 +11,11 @@ import type { Flow, FlowKind, FlowRole, HotRegion } from './region-flows.ts'
 
 export type FlowMeasure = keyof Flow
 
-/** How much imbalance is tolerated, and which moves are worth it. */
+/** Thresholds that decide when stores are imbalanced and which moves are worthwhile. */
 export interface FlowBalanceOptions {
-  /** The primary measure, which must become more balanced, and the secondary one, which must not get much worse. */
+  /**
+   * The primary dimension, which must become more balanced, and the secondary dimension, which must not get much worse.
+   */
   readonly priorities: readonly [FlowMeasure, FlowMeasure]
   /** Minimum per-second flow that justifies a move. */
   readonly minFlow: Flow
@@ -21,15 +23,15 @@ export interface FlowBalanceOptions {
   readonly sourceTolerance: number
   /** A store is a target if its load times this ratio is below the mean. */
   readonly targetTolerance: number
-  /** True if both measures must exceed the tolerance, for sources and targets. */
+  /** True if both dimensions must exceed the tolerance, for sources and targets. */
   readonly isStrict: boolean
   /**
-   * After a move, the target's load must not exceed this fraction of the source's load before it. Below 1, so that each
-   * move improves the balance and none is undone. PD compares both loads after the move, and so leaves two equally hot
-   * regions together.
+   * Maximum ratio of the target's load after a move to the source's load before it, in the primary dimension. It is
+   * below 1, so that each move improves the balance and is not undone. PD instead compares both loads after the move,
+   * and so never separates two equally hot regions.
    */
   readonly maxRatio: number
-  /** The same for the second measure. */
+  /** Like `maxRatio`, for the secondary dimension. */
   readonly maxSecondRatio: number
   readonly minHitCount: number
   /** Maximum number of regions considered per store, hottest first. */
@@ -55,7 +57,7 @@ export interface PlannedHotMove {
  * Plans to move the leader or one replica of a hot region to balance the traffic of two stores. Returns `undefined` if
  * no store exceeds the tolerance or no region is suitable.
  *
- * @param moving moves in flight, which are counted as complete
+ * @param inflightMoves moves in flight, which are counted as complete
  * @param isExcluded selects regions that must not move, such as recently moved ones
  */
 export function balanceFlow(

@@ -17,7 +17,7 @@ export interface HotRegion {
   readonly regionId: RegionId
   /** Exponential moving average of the measurements. */
   readonly flow: Flow
-  /** Number of consecutive hot measurements (PD's hot degree). */
+  /** Number of consecutive hot measurements. */
   readonly hitCount: number
 }
 
@@ -38,16 +38,19 @@ const minHotFlows: Readonly<Record<FlowKind, Flow>> = {
 }
 
 /**
- * A hot region has at least this multiple of the mean region flow. PD has no such bound: under uniform load it
+ * Minimum ratio of a hot region's flow to the mean region flow. PD has no such threshold: under uniform load it
  * considers all regions hot, and its balancers then move none of them.
  */
 const hotRatio = 1.5
 /**
- * Heartbeats are accumulated into one measurement until they cover this many seconds. Regions report every 60 s, but
- * also immediately on a change, and such short intervals are noisy.
+ * Minimum length of one measurement window. Heartbeats are accumulated until they cover it. Regions report every 60 s,
+ * but also immediately on a change, and such short intervals are noisy.
  */
 const measureSeconds = 30
-/** One cold measurement may be noise. After two, the region is no longer hot. */
+/**
+ * Number of consecutive cold measurements after which a region is no longer hot. A single cold measurement may be
+ * noise.
+ */
 const maxColdCount = 2
 
 const kinds: readonly FlowKind[] = ['write', 'read']
@@ -56,7 +59,7 @@ const noFlow: Flow = { bytes: 0, keys: 0 }
 interface Entry {
   readonly regionId: RegionId
   readonly kind: FlowKind
-  /** Reported since the last measurement. */
+  /** Totals reported since the last measurement. */
   bytes: number
   keys: number
   seconds: number
@@ -73,7 +76,7 @@ interface Entry {
  */
 export class RegionFlows implements FlowStats {
   readonly #entries: Readonly<Record<FlowKind, Map<RegionId, Entry>>> = { write: new Map(), read: new Map() }
-  /** Entries with hits. */
+  /** The entries whose hot degree is above 0. */
   readonly #hot: Readonly<Record<FlowKind, Set<Entry>>> = { write: new Set(), read: new Set() }
   readonly #loads = new Map<string, { bytes: number; keys: number }>()
   readonly #totals: Readonly<Record<FlowKind, { bytes: number; keys: number }>> = {
@@ -183,7 +186,7 @@ export class RegionFlows implements FlowStats {
   }
 }
 
-/** Floating-point sums do not return to exactly 0, so they are clamped. */
+/** Adds or subtracts a flow. The sums are clamped at 0, because rounding errors could make them negative. */
 function addTo(sum: { bytes: number; keys: number }, { bytes, keys }: Flow, sign: 1 | -1): void {
   sum.bytes = Math.max(0, sum.bytes + sign * bytes)
   sum.keys = Math.max(0, sum.keys + sign * keys)

@@ -13,7 +13,7 @@ export function mayMovePeer(state: RegionState, from: StoreId, to: StoreId, view
   const [source, target] = [view.store(from), view.store(to)]
   const rules = view.rules.of(state.region) ?? []
   if (source === undefined || target === undefined) return false
-  // This runs for many regions and stores, so the expensive fit comes last.
+  // This runs for many regions and stores, so do the cheap checks before computing the region fit.
   if (!rules.some((rule) => allowsStore(rule, target.labels))) return false
   const fits =
     rules.length === 1 ? [{ rule: rules[0]!, peers: state.region.peers }] : fitRegion(state, rules, view).fits

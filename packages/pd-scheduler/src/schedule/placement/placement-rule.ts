@@ -19,18 +19,18 @@ export interface PlacementRule extends RegionRange {
   readonly groupId: string
   /** Unique within the group. */
   readonly id: string
-  /** Rules of a group apply in the order of this number, then of their ids. */
+  /** The rules of a group are applied in order of index, then id. */
   readonly index: number
   /** If true, the preceding rules of the group do not apply. */
   readonly override: boolean
   readonly role: RuleRole
   /** Number of peers, 1 or more. */
   readonly count: number
-  /** A store must satisfy all of them. */
+  /** A store must satisfy all of these constraints. */
   readonly constraints: readonly LabelConstraint[]
-  /** As `replication.location-labels`, for the peers of this rule. */
+  /** Like `replication.location-labels`, but for the peers of this rule. */
   readonly locationLabels: readonly string[]
-  /** As `replication.isolation-level`, for the peers of this rule; empty: none. */
+  /** Like `replication.isolation-level`, but for the peers of this rule. Empty means no constraint. */
   readonly isolationLevel: string
   /** Number of changes since the rule was created. */
   readonly version: number
@@ -40,13 +40,16 @@ export interface PlacementRule extends RegionRange {
 
 export interface RuleGroup {
   readonly id: string
-  /** Groups apply in the order of this number, then of their ids. */
+  /** Groups are applied in order of index, then id. */
   readonly index: number
   /** If true, the preceding groups do not apply where this group has rules. */
   readonly override: boolean
 }
 
-/** Stores with one of these labels get only peers whose rule names the label: TiFlash nodes, for example. */
+/**
+ * A store with one of these labels, such as a TiFlash node, only gets peers of rules that have a constraint on that
+ * label.
+ */
 const exclusiveLabels: readonly string[] = ['engine', 'exclusive']
 
 /** True when the rule allows its peers on a store with these labels (pd v6.1.0, server/schedule/placement/label_constraint.go). */

@@ -74,7 +74,7 @@ function lastUpTo(segments: readonly Segment<unknown>[], key: Uint8Array): numbe
   return low - 1
 }
 
-/** True when the key is before the end of a range. */
+/** True if `key` is less than the end key of a range. An empty `endKey` is unbounded. */
 function isBefore(key: Uint8Array, endKey: Uint8Array): boolean {
   return endKey.length === 0 || compareBytes(key, endKey) < 0
 }

@@ -9,7 +9,7 @@ import { allowsStore, hasRole, type PlacementRule } from './placement-rule.ts'
 export interface RuleFit {
   readonly rule: PlacementRule
   readonly peers: readonly Peer[]
-  /** Those of `peers` whose role has to change. */
+  /** The subset of `peers` whose role must change. */
   readonly peersWithWrongRole: readonly Peer[]
 }
 
@@ -48,12 +48,12 @@ export function fitRegion(state: RegionState, rules: readonly PlacementRule[], v
   return bestFit(fitPeers, rules, state.leader?.id)
 }
 
-/** True when every rule has its peers in their roles, and there are no others. */
+/** True if every rule is satisfied and there are no orphan peers. */
 export function isSatisfied({ fits, orphanPeers }: RegionFit): boolean {
   return orphanPeers.length === 0 && fits.every(isRuleSatisfied)
 }
 
-/** True when the rule has as many peers as it requires, all in their roles. */
+/** True if the rule has as many peers as it requires, all with the right role. */
 export function isRuleSatisfied({ rule, peers, peersWithWrongRole }: RuleFit): boolean {
   return peers.length === rule.count && peersWithWrongRole.length === 0
 }
@@ -123,14 +123,14 @@ function fitOf(
   return { fits, orphanPeers: orphanPeers.map(({ peer }) => peer), score }
 }
 
-/** The sum of the distances between all pairs of peers. */
+/** The sum of the distinct scores (topology distances) of all pairs of peers. */
 function isolationScore(fitPeers: readonly FitPeer[], locationLabels: readonly string[]): number {
   if (locationLabels.length === 0) return 0
   const stores = fitPeers.map(({ store }) => store).filter((store) => store !== undefined)
   return stores.reduce((sum, store, at) => sum + distinctScore(store, stores.slice(at + 1), locationLabels), 0)
 }
 
-/** Every choice of `size` items, in the order of the list. */
+/** Yields every combination of `size` items, preserving their order. */
 function* subsets<T>(items: readonly T[], size: number): Generator<readonly T[]> {
   if (size === items.length) {
     yield items

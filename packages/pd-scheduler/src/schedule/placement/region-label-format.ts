@@ -76,7 +76,7 @@ export function readRegionLabelRule(json: unknown, unixMs: number): RegionLabelR
   return { id, index, labels: valid, ranges }
 }
 
-/** `Wed Dec  3 12:00:00 UTC 2026` */
+/** Formats a time in Go's `time.UnixDate` layout: `Wed Dec  3 12:00:00 UTC 2026`. */
 function unixDate(unixMs: number): string {
   const [weekday, day, month, year, time] = new Date(unixMs).toUTCString().replace(',', '').split(' ')
   return `${weekday} ${month} ${String(Number(day)).padStart(2)} ${time} UTC ${year}`

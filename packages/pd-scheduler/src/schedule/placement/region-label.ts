@@ -6,9 +6,9 @@ export interface RegionLabel {
   readonly value: string
   /** The TTL as the user wrote it, such as `1h30m`. Empty if the label never expires. */
   readonly ttl: string
-  /** Unix ms. */
+  /** Start of the TTL, in Unix ms. */
   readonly startedAtMs: number
-  /** Unix ms; infinite without a `ttl`. */
+  /** Expiry time in Unix ms; `Infinity` if there is no TTL. */
   readonly expiresAtMs: number
 }
 
@@ -21,9 +21,11 @@ export interface RegionLabelRule {
   readonly ranges: readonly RegionRange[]
 }
 
-/** The labels that regions have now. */
+/** Read access to the current region labels. */
 export interface RegionLabels {
-  /** A region that crosses a label rule boundary has no labels. Such regions are split. */
+  /**
+   * Returns the labels of a region. A region that crosses a label rule boundary has no labels until it is split there.
+   */
   of(region: RegionRange): ReadonlyMap<string, string>
   /** The label rule boundaries within a range. Regions are split there, and are not merged across them. */
   boundaries(range: RegionRange): Uint8Array[]

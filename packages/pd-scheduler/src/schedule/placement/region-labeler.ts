@@ -38,7 +38,7 @@ export class RegionLabeler implements RegionLabels {
   readonly #deps: RegionLabelerDeps
   #rules: ReadonlyMap<string, RegionLabelRule>
   #index: RangeIndex<RegionLabelRule>
-  /** When the first label expires, Unix ms. */
+  /** Time at which the next label expires, in Unix ms. */
   #validUntilMs = Number.POSITIVE_INFINITY
 
   /** @throws MetadataValueError */
@@ -52,7 +52,7 @@ export class RegionLabeler implements RegionLabels {
     this.#index = this.#rebuildIndex()
   }
 
-  /** In the order of their ids. */
+  /** Returns all label rules, sorted by id. */
   all(): RegionLabelRule[] {
     this.#refresh()
     return [...this.#rules.values()].sort((left, right) => (left.id < right.id ? -1 : 1))
@@ -75,7 +75,7 @@ export class RegionLabeler implements RegionLabels {
     return this.#index.boundaries(range)
   }
 
-  /** Reads a rule in PD's JSON. @throws InvalidRegionLabelError, InvalidHexKeyError */
+  /** Parses a label rule from PD's JSON format. @throws InvalidRegionLabelError, InvalidHexKeyError */
   read(json: unknown): RegionLabelRule {
     return readRegionLabelRule(json, this.#deps.clock.unixMs())
   }
@@ -91,9 +91,9 @@ export class RegionLabeler implements RegionLabels {
   }
 
   /**
-   * Like `change`, for callers that already run in the queue.
+   * Like `change`, for callers that are already running as a task of the serial queue.
    * @internal
-   * @param others entries to include in the same commit
+   * @param extraChanges entries to include in the same commit
    */
   async changeInQueue(
     put: readonly RegionLabelRule[],

@@ -7,7 +7,7 @@ export interface RuleBundle {
   readonly rules: readonly PlacementRule[]
 }
 
-/** Adds rules. They replace those with the same group and id. */
+/** Returns a copy of the set with `rules` added. They replace existing rules with the same group and id. */
 export function withRules(set: RuleSet, rules: readonly PlacementRule[]): RuleSet {
   return {
     ...set,
@@ -19,7 +19,7 @@ export function withoutRules(set: RuleSet, isRemoved: (rule: PlacementRule) => b
   return { ...set, rules: new Map([...set.rules].filter(([, rule]) => !isRemoved(rule))) }
 }
 
-/** Configures a group. Its rules stay. */
+/** Returns a copy of the set with the group's configuration replaced. The group's rules are kept. */
 export function withGroup(set: RuleSet, group: RuleGroup): RuleSet {
   const groups = new Map(set.groups)
   if (group.index === 0 && !group.override) groups.delete(group.id)
@@ -32,13 +32,15 @@ export function withoutGroup(set: RuleSet, id: string): RuleSet {
   return withGroup(set, { id, index: 0, override: false })
 }
 
-/** Removes groups with their rules. */
+/** Returns a copy of the set without the selected groups and their rules. */
 export function withoutBundles(set: RuleSet, isRemoved: (groupId: string) => boolean): RuleSet {
   const groups = new Map([...set.groups].filter(([id]) => !isRemoved(id)))
   return { ...withoutRules(set, ({ groupId }) => isRemoved(groupId)), groups }
 }
 
-/** Replaces groups with their rules. Other groups stay. */
+/**
+ * Returns a copy of the set in which each bundle replaces its group's configuration and rules. Other groups are kept.
+ */
 export function withBundles(set: RuleSet, bundles: readonly RuleBundle[]): RuleSet {
   const ids = new Set(bundles.map(({ group }) => group.id))
   return bundles.reduce(

@@ -83,7 +83,7 @@ const operators: readonly string[] = ['in', 'notIn', 'exists', 'notExists'] sati
 
 /**
  * Parses a rule, with PD's validation and error messages.
- * @param inGroup the group that the rule must belong to; also the default if it names none
+ * @param expectedGroupId the group that the rule must belong to; also the default if the rule specifies no group
  * @throws InvalidPlacementRuleError, InvalidHexKeyError
  */
 export function readRule(json: unknown, inGroup = ''): PlacementRule {
@@ -149,7 +149,7 @@ function readHex(string: string): Uint8Array {
   }
 }
 
-/** The fields of a JSON object. An absent field has its zero value, as in Go. */
+/** Reads typed fields from a JSON object. A missing field has its zero value, as in Go. */
 export class Fields {
   readonly #fields: Readonly<Record<string, unknown>>
 

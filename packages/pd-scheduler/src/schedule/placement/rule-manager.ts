@@ -25,9 +25,9 @@ export interface RuleManagerDeps {
   readonly values: PersistedValues
   readonly queue: SerialQueue
   readonly settings: PlacementSettings
-  /** The stores without tombstones. */
+  /** Returns all stores except tombstones. */
   stores(): readonly StoreRecord[]
-  /** Called after a change that may affect regions from this key on. */
+  /** Called after a rule change that may affect regions from `startKey` onward. */
   onChange(startKey: Uint8Array): void
 }
 
@@ -57,7 +57,10 @@ const defaultKey = ruleKey('pd', 'default')
  */
 export class RuleManager {
   readonly #deps: RuleManagerDeps
-  /** Contains the default rule only if a user has changed more than its mirrored options. */
+  /**
+   * The persisted rules. They include the default rule only if a user has changed fields other than those that mirror
+   * the options.
+   */
   #saved: RuleSet
   #isDefaultRemoved: boolean
   #effective: EffectiveRules | undefined
@@ -102,7 +105,8 @@ export class RuleManager {
     const requested = edit(this.set)
     this.#check(requested)
     const rule = requested.rules.get(defaultKey)
-    // Change the options first. After a crash here, the rule still agrees with them, because it is derived from them.
+    // Change the options first. After a crash between the two writes, the default rule is still consistent with the
+    // options, because it is derived from them.
     if (rule !== undefined && !isSame(configuredFields(rule), configuredFields(defaultRule(settings.current)))) {
       const { count: maxReplicas, locationLabels, isolationLevel } = rule
       await settings.change({ maxReplicas, locationLabels, isolationLevel })

@@ -2,7 +2,7 @@ import { type RegionRange, StrataError, toHex } from '@stratakv/core'
 import type { PlacementRule, RuleGroup } from './placement-rule.ts'
 import { RangeIndex } from './range-index.ts'
 
-/** Together the rules would leave a region without a leader, or without any rule. Nothing was changed. */
+/** The combined rules would leave some key range without any rule or without a valid leader. Nothing was changed. */
 export class RuleCoverageError extends StrataError {
   readonly code = 'PD_RULE_COVERAGE'
   readonly reason: string
@@ -47,7 +47,7 @@ export function sortedRules(set: RuleSet): PlacementRule[] {
   )
 }
 
-/** Which rules apply to which keys. */
+/** Maps key ranges to the placement rules that apply to them. */
 export class RuleIndex {
   readonly #all: RangeIndex<PlacementRule>
   readonly #applied: RangeIndex<PlacementRule>
@@ -92,7 +92,7 @@ export class RuleIndex {
   }
 }
 
-/** The rules of one segment without those that are overridden (pd v6.1.0, server/schedule/placement/rule.go). */
+/** Returns the rules of one segment, excluding overridden rules (pd v6.1.0, server/schedule/placement/rule.go). */
 function appliedRules(rules: readonly PlacementRule[], set: RuleSet): PlacementRule[] {
   let applied: PlacementRule[] = []
   let ofGroup: PlacementRule[] = []

@@ -66,7 +66,7 @@ export function hotRegionSettings(given: SchedulerSettings): HotRegionSettings {
     ...eachOf(flags, (field) => flag(field)),
   }
   const ratios = ['great-dec-ratio', 'minor-dec-ratio'] as const
-  // With 1 or more, a move could be undone by the next one.
+  // With a ratio of 1 or more, the next operator could undo a move.
   for (const field of ratios) if (json[field] >= 1) throw invalid(`${field} should be less than 1`)
   const options = (field: keyof typeof priorities): Options => ({
     priorities: json[field].map((name) => (name === 'key' ? 'keys' : 'bytes')) as [FlowMeasure, FlowMeasure],
@@ -88,7 +88,10 @@ export function hotRegionSettings(given: SchedulerSettings): HotRegionSettings {
   }
 }
 
-/** Priorities with `query`, which no store reports, become the default ones, as in PD. */
+/**
+ * Parses a priority list. Stores do not report query counts, so a list that contains `query` falls back to the default,
+ * as in PD.
+ */
 function prioritiesIn(value: unknown, defaultPriorities: readonly string[]): readonly string[] {
   if (value === undefined) return defaultPriorities
   const isList = Array.isArray(value) && value.length === 2 && value[0] !== value[1]

@@ -12,8 +12,8 @@ import type { FlowKind, FlowRole } from '../flow/region-flows.ts'
 import { type HotRegionSettings, hotRegionName, hotRegionSettings } from './balance-hot-region-settings.ts'
 
 /**
- * The interval resets to the minimum after a move, and grows by half while there is nothing to do (pd v6.1.0,
- * hot_region.go).
+ * Bounds of the run interval. It resets to the minimum after an operator is planned, and grows by 50% after each idle
+ * run (pd v6.1.0, hot_region.go).
  */
 const minIntervalMs = 1000
 const maxIntervalMs = 20_000

@@ -7,30 +7,33 @@ import type { OperatorPlan } from '../operator-plan.ts'
 import { canBeLeaderTarget } from '../store-filters.ts'
 import { type SlowStore, TransferWindow } from '../transfer-window.ts'
 
-/** Maximum number of moves planned per cluster scan. More would block the event loop for over a few milliseconds. */
+/**
+ * Maximum number of transfers planned per cluster scan. It keeps a scan from blocking the event loop for more than a
+ * few milliseconds.
+ */
 const maxPlanCount = 1024
 /** Scan interval while idle. It backs off while scans find no movable region. */
 const minIdleMs = 500
 const maxIdleMs = 5000
 
 /**
- * Balances leaders as fast as the stores can handle it. One cluster scan plans many moves, which are queued per target
- * store. When a transfer finishes, the next move is revalidated and started immediately. {@link TransferWindow} limits
- * the concurrent transfers per store.
+ * Balances leaders as fast as the stores can handle it. One cluster scan plans many transfers, which are queued per
+ * target store. When a transfer finishes, the next one is revalidated and started immediately. {@link TransferWindow}
+ * limits the concurrent transfers per store.
  *
  * In contrast, PD 6.1 scans the cluster for each batch of four, and is bound by three separate limits.
  */
 export class AdaptiveLeaderBalance {
   readonly #ranges: readonly KeyRange[]
   readonly #window = new TransferWindow()
-  /** Planned moves by target. */
+  /** Planned transfers by target store. */
   readonly #queues = new Map<StoreId, LeaderMove[]>()
-  /** Moves needed at the last scan, minus those started since. */
+  /** Transfers needed at the last scan, minus those started since. */
   #pendingMoves = 0
   #nextScanAt = 0
   #idleIntervalMs = minIdleMs
   #observedAt = Number.NEGATIVE_INFINITY
-  /** The stores that could accept leaders at the last check. */
+  /** Comma-separated ids of the stores that could accept leaders at the last check. */
   #targetStores = ''
 
   constructor(ranges: readonly KeyRange[]) {
@@ -70,7 +73,7 @@ export class AdaptiveLeaderBalance {
     this.#nextScanAt = Number.NEGATIVE_INFINITY
   }
 
-  /** Scans the cluster and queues the next moves. */
+  /** Scans the cluster and queues the next transfers. */
   #scan(view: ClusterView, { now, random }: ScheduleContext, started: readonly OperatorPlan[]): void {
     this.#pendingMoves = leadersToMove(view, this.#pendingMoves > 0)
     if (this.#pendingMoves === 0) {
@@ -90,8 +93,8 @@ export class AdaptiveLeaderBalance {
   }
 
   /**
-   * Dequeues moves while their stores are within the transfer window. Moves that are no longer possible or needed are
-   * dropped.
+   * Dequeues transfers while their stores are within the transfer window. Transfers that are no longer possible or
+   * needed are dropped.
    */
   #dequeue(view: ClusterView, freeSlots: number, started: readonly OperatorPlan[] = []): OperatorPlan[] {
     const plans: OperatorPlan[] = []
@@ -121,11 +124,11 @@ export class AdaptiveLeaderBalance {
   #explain(view: ClusterView, pendingMoves: number, startedCount: number): string | undefined {
     if (pendingMoves === 0) {
       if (!view.stores.some(canBeLeaderTarget)) return 'no store can accept leaders now'
-      // Each transfer has two stores.
+      // Each transfer is counted at both its source and its target.
       const runningCount = view.stores.reduce((sum, { id }) => sum + view.influence(id).leaderTransferCount, 0) / 2
       return runningCount === 0 ? 'the leaders are balanced' : `the last ${runningCount} transfers are in flight`
     }
-    const waiting = `${pendingMoves - startedCount} moves pending`
+    const waiting = `${pendingMoves - startedCount} transfers pending`
     const { slowStore, count } = this.#window
     if (slowStore !== undefined)
       return `${describe(slowStore)}, so at most ${count} transfers run at a time; ${waiting}`

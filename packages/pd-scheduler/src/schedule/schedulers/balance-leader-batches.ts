@@ -11,7 +11,10 @@ import { canBecomeLeader } from '../placement/permitted-moves.ts'
 import { canBeLeaderTarget } from '../store-filters.ts'
 import type { BalanceLeaderSettings } from './balance-leader-settings.ts'
 
-/** The interval resets to the minimum after a success, and grows by `idleGrowth` while nothing is found. */
+/**
+ * Bounds of the run interval. It resets to the minimum after a successful run, and is multiplied by `idleBackoffFactor`
+ * after each run that finds nothing.
+ */
 const minIntervalMs = 10
 const maxIntervalMs = 5000
 const idleGrowth = 1.3
@@ -19,7 +22,10 @@ const idleGrowth = 1.3
 const sampleCount = 10
 /** Attempts per store and run. A store for which all attempts fail gets half as many in the next run. */
 const maxAttempts = 10
-/** `tolerant-size-ratio = 0` means: stores may differ by this many leaders on either side, with the policy `count`. */
+/**
+ * Tolerance, in leaders, that is applied to both the source and the target if `tolerant-size-ratio` is 0 and the policy
+ * is `count`.
+ */
 const defaultTolerance = 5
 
 /**
@@ -43,7 +49,7 @@ export class BatchedLeaderBalance {
     // PD's default limit applies here even if it was not set explicitly.
     const maxCount = Math.min(batch, maxWaiting, freeSlots, limit - runningCount)
     if (maxCount <= 0) {
-      const explanation = `leader-schedule-limit ${limit} is reached; ${leadersToMove(view, true)} moves pending`
+      const explanation = `leader-schedule-limit ${limit} is reached; ${leadersToMove(view, true)} transfers pending`
       return { plans: [], explanation, nextRunMs: this.#intervalMs, hasFixedInterval: true, hasScanned: false }
     }
     const plans = planBatch(view, random, { maxCount, ranges, attemptLimits: this.#attemptLimits })
@@ -53,7 +59,11 @@ export class BatchedLeaderBalance {
     const pendingMoves = Math.max(plans.length, leadersToMove(view, true))
     if (plans.length === maxWaiting && maxWaiting < batch) {
       const explanation = `scheduler-max-waiting-operator ${maxWaiting} truncates the batch of ${batch}`
-      return { ...result, pendingMoves, explanation: `${explanation}; ${pendingMoves - plans.length} moves pending` }
+      return {
+        ...result,
+        pendingMoves,
+        explanation: `${explanation}; ${pendingMoves - plans.length} transfers pending`,
+      }
     }
     return { ...result, pendingMoves }
   }
@@ -68,7 +78,7 @@ interface BatchOptions {
 
 /**
  * Alternates between transferring a leader out of the store with the highest score and into the store with the lowest.
- * A store for which no move is found is dropped from its list. No region is moved twice.
+ * A store for which no transfer is found is dropped from its list. Each region is planned at most once.
  */
 function planBatch(view: ClusterView, random: Random, options: BatchOptions): OperatorPlan[] {
   const { maxCount, attemptLimits } = options
@@ -81,7 +91,7 @@ function planBatch(view: ClusterView, random: Random, options: BatchOptions): Op
   while (plans.length < maxCount && sides.some(({ stores }) => stores.length > 0)) {
     for (const side of sides) {
       if (plans.length === maxCount) break
-      // Each planned move changes the loads, so sort again.
+      // Each planned transfer changes the loads, so sort again.
       side.stores.sort((left, right) => side.sign * (batch.loads.score(left) - batch.loads.score(right)))
       const store = side.stores[0]
       if (store === undefined) continue
@@ -145,7 +155,10 @@ class Batch {
     return undefined
   }
 
-  /** True when the scores differ by more than the tolerance on both sides, and by what running transfers may still change. */
+  /**
+   * True if the source's score still exceeds the target's after both are adjusted by the tolerance and by the influence
+   * of running operators.
+   */
   #shouldBalance(source: StoreView, target: StoreView, state: RegionState): boolean {
     const tolerance = toleranceOf(this.#view, state)
     const score = (store: StoreView, sign: 1 | -1) => {
@@ -156,7 +169,10 @@ class Batch {
   }
 }
 
-/** The difference in load that is tolerated on either side of a move, in leaders or in MiB. */
+/**
+ * The tolerance that is subtracted from the source's load and added to the target's, in leaders or in MiB (PD's
+ * tolerant resource).
+ */
 function toleranceOf({ config, stores }: ClusterView, { approximateSizeMiB }: RegionState): number {
   const ratio = config.tolerantSizeRatio
   if (config.leaderSchedulePolicy === 'count') return ratio === 0 ? defaultTolerance : Math.floor(ratio)

@@ -6,9 +6,9 @@ import { allKeysJson, keyRangesOf } from '../key-range-json.ts'
 export const balanceLeaderName = 'balance-leader-scheduler'
 
 export interface BalanceLeaderSettings {
-  /** Leaders that one run may move with `leader-balance = "tikv-6.1"`. */
+  /** Maximum number of leader transfers per run if `leader-balance = "tikv-6.1"`. */
   readonly batch: number
-  /** Only regions that are completely within one of these are moved. */
+  /** Only regions that are entirely within one of these ranges are balanced. */
   readonly ranges: readonly KeyRange[]
   /** The same settings in PD's JSON format. */
   readonly json: SchedulerSettings

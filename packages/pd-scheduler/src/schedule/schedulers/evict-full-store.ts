@@ -5,18 +5,21 @@ import { createUnhealthyStoreEvictor, type EvictionPolicy } from '../unhealthy-s
 const name = 'evict-full-store-scheduler'
 
 /**
- * A store with less free space rejects writes: the default of `storage.reserve-space`. A store that reserves more
- * reports 0 available bytes at that point.
+ * Free space below which a store counts as full. It equals the default of `storage.reserve-space`, below which a store
+ * rejects writes. A store with a larger reserve reports 0 available bytes once it reaches that reserve.
  */
 const fullBytes = MiB(64)
-/** Twice the threshold, so that a single compaction does not make the store flap between full and recovered. */
+/**
+ * Free space at which a full store counts as recovered. It is twice the full threshold, so that a single compaction
+ * does not make the store flap.
+ */
 const recoveredBytes = MiB(128)
 
 const diskFull: EvictionPolicy = {
   reason: 'evict-full-store',
   unhealthy(stores) {
     const up = stores.filter(({ state }) => state === 'Up')
-    // A store without a disk, as in memory, reports no capacity. Nothing is known about its space.
+    // An in-memory store reports a capacity of 0, so its free space is unknown.
     const full = up.filter(({ capacityBytes, availableBytes }) => capacityBytes > 0 && availableBytes < fullBytes)
     // If all stores are full, for example because they share a disk, moving leaders does not help.
     return full.length < up.length ? full : []

@@ -5,8 +5,8 @@ import { requestedStore, storeRangesOf, withoutStore, withStore } from '../store
 const name = 'evict-leader-scheduler'
 
 /**
- * Keeps stores free of leaders, for example before they are restarted. One scheduler does so for several stores, as in
- * PD: the settings map each store to the key ranges from which its leaders are evicted.
+ * Keeps stores free of leaders, for example before they are restarted. One scheduler covers several stores, as in PD:
+ * the settings map each store to the key ranges from which its leaders are evicted.
  */
 export const evictLeaderScheduler: SchedulerType = {
   name,

@@ -13,7 +13,7 @@ import { replicaMove, replicaTargets } from '../replica-move.ts'
 const name = 'grant-hot-region-scheduler'
 const intervalMs = 1000
 
-/** Keeps hot regions on the given stores, and their leaders on one of them. */
+/** Keeps the replicas of hot regions on the given stores, and their leaders on one designated store. */
 export const grantHotRegionScheduler: SchedulerType = {
   name,
   isDefault: false,
@@ -52,7 +52,7 @@ export const grantHotRegionScheduler: SchedulerType = {
   },
 }
 
-/** First moves a replica to the chosen stores, and then the leader. */
+/** Plans to move a replica to the chosen stores or, if no replica can move, to transfer the leader. */
 function movePlan(
   view: ClusterView,
   state: RegionState,

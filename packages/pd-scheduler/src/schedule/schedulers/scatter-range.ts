@@ -16,7 +16,7 @@ const typeName = 'scatter-range'
 const busyIntervalMs = 500
 /** Longer, because each run scans all regions of the range. */
 const balancedIntervalMs = 5000
-/** Moves that run at the same time. */
+/** Maximum number of concurrent operators. */
 const maxMoves = 16
 
 /**
@@ -32,7 +32,7 @@ export const scatterRangeScheduler: SchedulerType = {
     if (name === '') throw new InvalidSchedulerError(typeName, 'the range name is empty')
     if (range.end.length > 0 && compareBytes(range.start, range.end) >= 0)
       throw new InvalidSchedulerError(typeName, 'the start key must be less than the end key')
-    // Operator influence is not counted here, so new moves are planned only after the previous ones have finished.
+    // Operator influence is not counted here, so new operators are planned only after the previous ones have finished.
     let moving: readonly RegionId[] = []
     return {
       name: `${typeName}-${name}`,
@@ -71,10 +71,10 @@ export const scatterRangeScheduler: SchedulerType = {
 }
 
 function inFlightResult(count: number): ScheduleResult {
-  return { plans: [], pendingMoves: count, explanation: `${count} moves are in flight`, nextRunMs: busyIntervalMs }
+  return { plans: [], pendingMoves: count, explanation: `${count} operators are in flight`, nextRunMs: busyIntervalMs }
 }
 
-/** Plans the moves of one range. The counts include moves that are already planned. */
+/** Plans the operators for one range. The per-store counts include the operators that are already planned. */
 class RangeBalance {
   readonly #view: ClusterView
   readonly #states: readonly RegionState[]
@@ -150,7 +150,10 @@ class RangeBalance {
 
 type Counts = Map<StoreId, number>
 
-/** A difference of one cannot become smaller. */
+/**
+ * True if the source has at least two more than the target. With a difference of one, a move would only reverse the
+ * imbalance.
+ */
 function shouldBalance(counts: Counts, source: StoreView, target: StoreView): boolean {
   return (counts.get(source.id) ?? 0) - (counts.get(target.id) ?? 0) >= 2
 }

@@ -48,9 +48,9 @@ export type ChangeDataStream = RpcStream<cdcpb.ChangeDataRequest, cdcpb.ChangeDa
 
 /** A stream is aborted if its client reads nothing for this long while events are pending. TiKV also uses 5 minutes. */
 const stallTimeoutMs = 5 * 60 * 1000
-/** Maximum number of subscriptions per stream, which is more than a store has regions. */
+/** Maximum number of subscriptions per stream. It exceeds the number of regions on any store. */
 const maxSubscriptions = 65_536
-/** With this many unsent events, the stream stops reading requests. */
+/** Number of unsent events at which the stream stops reading requests. */
 const pauseThresholdEvents = 4096
 /** The share of the memory quota that one slow stream may use. */
 const maxQuotaShare = 1 / 2
@@ -62,14 +62,17 @@ const batchDelayMs = 5
 
 const kvApiNames: Readonly<Record<number, string>> = { [KvApi.RawKV]: 'RawKV', [KvApi.TxnKV]: 'TxnKV' }
 
-/** Serves one stream of a subscriber: its requests, and the events of all its regions. (TiKV `components/cdc/src/service.rs`.) */
+/**
+ * Serves one CDC `EventFeed` stream: handles the client's subscription requests and sends the events of all subscribed
+ * regions. (TiKV `components/cdc/src/service.rs`.)
+ */
 export class EventFeed {
   readonly #deps: EventFeedDeps
   readonly #stream: ChangeDataStream
   readonly #isMultiplexed: boolean
   readonly #isOpenedBeforeV2: boolean
   readonly #queue: ChangeQueue
-  /** Keyed by {@link nameOf}. An ended subscription stays until its last event is sent. */
+  /** Keyed by {@link subscriptionKey}. An ended subscription stays until its last event is sent. */
   readonly #subscriptions = new Map<string, Subscription>()
   /** Determined by the first request. */
   #features: StreamFeatures | undefined
@@ -220,7 +223,7 @@ export class EventFeed {
 
   #ended(name: SubscriptionId, error: StrataError): void {
     this.#deps.onEnded(name.regionId, error, this.#stream.peer)
-    // The protocol has no event for this, and clients retry every region error forever.
+    // Fail the stream: the protocol has no event for unreadable data, and clients would retry a region error forever.
     if (error instanceof ChangesUnreadableError) this.#fail(new RpcStatusError(rpcStatus.dataLoss, error.message))
     if (this.#subscriptions.get(nameOf(name))?.isEnded) this.#subscriptions.delete(nameOf(name))
   }

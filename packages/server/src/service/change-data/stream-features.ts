@@ -12,7 +12,11 @@ export interface StreamFeatures {
 
 const multiplexing = 'stream-multiplexing'
 
-/** @param ticdcVersion from the first request; a client without a version is treated as the oldest one */
+/**
+ * Derives the supported features from the client's version.
+ *
+ * @param ticdcVersion from the stream's first request; a client that sends none is treated as the oldest version
+ */
 export function streamFeatures(ticdcVersion: string, isMultiplexed: boolean): StreamFeatures {
   return {
     batchesResolved: isAtLeast(ticdcVersion, 4, 0, 8),

@@ -12,10 +12,10 @@ import java.util.concurrent.TimeoutException;
  * NAME: reason}, {@code skip NAME: reason}.
  */
 final class Checks {
-  /** Bounds one check. Far above what any of them needs: it only turns a hang into a failure. */
-  private static final long CHECK_SECONDS_MAX = 90;
+  /** Timeout of one check. It is far above what any check needs, and only turns a hang into a failure. */
+  private static final long CHECK_TIMEOUT_SECONDS = 90;
 
-  private static final int SHOWN_CHARACTERS_MAX = 200;
+  private static final int MAX_SHOWN_CHARACTERS = 200;
 
   interface Body {
     void run() throws Exception;
@@ -49,13 +49,13 @@ final class Checks {
                 body.run();
                 return null;
               })
-          .get(CHECK_SECONDS_MAX, TimeUnit.SECONDS);
+          .get(CHECK_TIMEOUT_SECONDS, TimeUnit.SECONDS);
       passedCount++;
       System.out.println("pass " + name);
     } catch (ExecutionException e) {
-      fail(name, e.getCause() instanceof Failed failed ? failed.getMessage() : causes(e.getCause()));
+      fail(name, e.getCause() instanceof Failed failed ? failed.getMessage() : formatCauses(e.getCause()));
     } catch (TimeoutException e) {
-      fail(name, "timed out after " + CHECK_SECONDS_MAX + " s");
+      fail(name, "timed out after " + CHECK_TIMEOUT_SECONDS + " s");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       fail(name, "interrupted");
@@ -73,7 +73,7 @@ final class Checks {
   }
 
   /** Formats an exception with its causes, because this client wraps them. */
-  private static String causes(Throwable thrown) {
+  private static String formatCauses(Throwable thrown) {
     StringBuilder text = new StringBuilder();
     for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
       text.append(text.isEmpty() ? "" : " <- ").append(cause);
@@ -81,20 +81,20 @@ final class Checks {
     return text.toString();
   }
 
-  static void equal(String what, Object want, Object got) {
+  static void assertEquals(String what, Object want, Object got) {
     if (!Objects.equals(want, got)) {
-      throw new Failed(what + ": want " + shortened(want) + ", got " + shortened(got));
+      throw new Failed(what + ": want " + truncate(want) + ", got " + truncate(got));
     }
   }
 
-  static void holds(String what, boolean condition) {
+  static void assertTrue(String what, boolean condition) {
     if (!condition) {
       throw new Failed(what);
     }
   }
 
-  /** {@code body} must throw {@code expected}, or something that it caused. */
-  static <T extends Throwable> T throwsA(Class<T> expected, String what, Body body) throws Exception {
+  /** Asserts that {@code body} throws {@code expected}, directly or as the cause of another exception. */
+  static <T extends Throwable> T assertThrows(Class<T> expected, String what, Body body) throws Exception {
     try {
       body.run();
     } catch (Exception e) {
@@ -108,10 +108,10 @@ final class Checks {
     throw new Failed(what + ": no " + expected.getSimpleName());
   }
 
-  private static String shortened(Object value) {
+  private static String truncate(Object value) {
     String text = String.valueOf(value);
-    return text.length() <= SHOWN_CHARACTERS_MAX
+    return text.length() <= MAX_SHOWN_CHARACTERS
         ? text
-        : text.substring(0, SHOWN_CHARACTERS_MAX) + "... (" + text.length() + " characters)";
+        : text.substring(0, MAX_SHOWN_CHARACTERS) + "... (" + text.length() + " characters)";
   }
 }

@@ -24,7 +24,7 @@ import org.tikv.txn.TwoPhaseCommitter;
 final class Journal {
   private static final int CALLERS = 16;
 
-  /** How often a caller writes its own key again instead of a new one. */
+  /** Every this many writes, a caller overwrites an existing key instead of creating a new key. */
   private static final int OVERWRITE_EVERY = 4;
 
   private static final int BACK_OFF_MS = 5_000;
@@ -37,7 +37,7 @@ final class Journal {
   private final Target target;
   private final Writer journal;
   private final AtomicLong acknowledged = new AtomicLong();
-  private final AtomicLong rejected = new AtomicLong();
+  private final AtomicLong failed = new AtomicLong();
   private final CountDownLatch ended = new CountDownLatch(CALLERS);
   private volatile boolean stopped;
 
@@ -49,7 +49,7 @@ final class Journal {
   static void write(String pd, String mode, String path) throws Exception {
     boolean raw = mode.equals("raw");
     TiSession session =
-        TiSession.create(Main.patient(raw ? TiConfiguration.createRawDefault(pd) : TiConfiguration.createDefault(pd)));
+        TiSession.create(Main.withLongTimeouts(raw ? TiConfiguration.createRawDefault(pd) : TiConfiguration.createDefault(pd)));
     // Not synced: only the server is killed, not the machine.
     Journal journal =
         new Journal(
@@ -58,7 +58,7 @@ final class Journal {
     List<Thread> callers = new ArrayList<>();
     for (int i = 0; i < CALLERS; i++) {
       int caller = i;
-      callers.add(new Thread(() -> journal.writeAs(caller), "caller-" + caller));
+      callers.add(new Thread(() -> journal.runCaller(caller), "caller-" + caller));
     }
     // SIGTERM: the only way in which this program is meant to end.
     Runtime.getRuntime().addShutdownHook(new Thread(journal::finish));
@@ -77,14 +77,14 @@ final class Journal {
       System.err.println(e);
       Runtime.getRuntime().halt(1);
     }
-    System.out.printf("note writer: %d writes acknowledged, %d failed%n", acknowledged.get(), rejected.get());
+    System.out.printf("note writer: %d writes acknowledged, %d failed%n", acknowledged.get(), failed.get());
     System.out.flush();
     // Otherwise the JVM would exit with the signal's number.
     Runtime.getRuntime().halt(0);
   }
 
-  private void writeAs(int caller) {
-    // After a failure the outcome of that write is unknown: it may even arrive late. So its key is left alone.
+  private void runCaller(int caller) {
+    // A failed write has an unknown outcome and may still be applied later, so its key is never written again.
     int latest = 0;
     try {
       for (int number = 1; !stopped; number++) {
@@ -96,7 +96,7 @@ final class Journal {
         try {
           target.put(key, contentOf(key, number));
         } catch (Exception e) {
-          rejected.incrementAndGet();
+          failed.incrementAndGet();
           latest += overwrites ? 1 : 0;
           continue;
         }
@@ -142,16 +142,16 @@ final class Journal {
     }
     byte[] head = (number + " ").getBytes(StandardCharsets.UTF_8);
     state += 0x9e3779b97f4a7c15L;
-    int fillerBytes = 16 + (int) Long.remainderUnsigned(mixed(state), 1000);
+    int fillerBytes = 16 + (int) Long.remainderUnsigned(mix(state), 1000);
     byte[] content = java.util.Arrays.copyOf(head, head.length + fillerBytes);
     for (int i = head.length; i < content.length; i++) {
       state += 0x9e3779b97f4a7c15L;
-      content[i] = (byte) (mixed(state) >>> 56);
+      content[i] = (byte) (mix(state) >>> 56);
     }
     return content;
   }
 
-  private static long mixed(long state) {
+  private static long mix(long state) {
     long bits = (state ^ (state >>> 30)) * 0xbf58476d1ce4e5b9L;
     bits = (bits ^ (bits >>> 27)) * 0x94d049bb133111ebL;
     return bits ^ (bits >>> 31);

@@ -5,7 +5,7 @@ import java.util.Map;
 import org.tikv.common.TiConfiguration;
 import org.tikv.common.TiConfiguration.ApiVersion;
 
-/** The command line, which is that of the Go programs. */
+/** The command-line entry point. It accepts the same arguments as the Go programs. */
 final class Main {
   private static final String USAGE =
       """
@@ -37,7 +37,7 @@ final class Main {
     }
   }
 
-  static TiConfiguration patient(TiConfiguration configuration) {
+  static TiConfiguration withLongTimeouts(TiConfiguration configuration) {
     configuration.setTimeout(TIMEOUT_MS);
     configuration.setRawKVReadTimeoutInMS(TIMEOUT_MS);
     configuration.setRawKVWriteTimeoutInMS(TIMEOUT_MS);

@@ -1,8 +1,8 @@
 package stratakv;
 
-import static stratakv.Checks.equal;
-import static stratakv.Checks.holds;
-import static stratakv.Checks.throwsA;
+import static stratakv.Checks.assertEquals;
+import static stratakv.Checks.assertTrue;
+import static stratakv.Checks.assertThrows;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,10 +29,10 @@ final class RawApi {
   /** More than one of the client's batches, which end at 16 KiB or 1,024 keys. */
   private static final int MANY_KEYS = 1_200;
 
-  /** {@code storage.max-key-size}, which a raw key may reach but not pass. */
-  private static final int KEY_BYTES_MAX = 8_192;
+  /** {@code storage.max-key-size}, the maximum length of a raw key. */
+  private static final int MAX_KEY_BYTES = 8_192;
 
-  /** What the client puts in front of a key in API V2: the mode, and the number of the keyspace. */
+  /** Length of the API V2 key prefix: the mode byte and the keyspace ID. */
   private static final int PREFIX_BYTES = 4;
 
   private static final int LONG_TTL_SECONDS = 1_000;
@@ -46,20 +46,20 @@ final class RawApi {
   static int run(String pd, ApiVersion version) throws Exception {
     Checks checks = new Checks();
     boolean isV2 = version == ApiVersion.V2;
-    TiConfiguration configuration = Main.patient(TiConfiguration.createRawDefault(pd)).setApiVersion(version);
-    TiConfiguration atomic = Main.patient(TiConfiguration.createRawDefault(pd)).setApiVersion(version);
+    TiConfiguration configuration = Main.withLongTimeouts(TiConfiguration.createRawDefault(pd)).setApiVersion(version);
+    TiConfiguration atomic = Main.withLongTimeouts(TiConfiguration.createRawDefault(pd)).setApiVersion(version);
     atomic.setEnableAtomicForCAS(true);
     try (TiSession session = TiSession.create(configuration);
         TiSession atomicSession = TiSession.create(atomic)) {
       RawApi plain = new RawApi(session.createRawClient());
-      checks.run("connect", () -> plain.isAbsent(key("connect", 1)));
+      checks.run("connect", () -> plain.expectAbsent(key("connect", 1)));
       checks.run("put-get", plain::putGet);
-      checks.run("missing-key", () -> plain.isAbsent(key("missing", 1)));
+      checks.run("missing-key", () -> plain.expectAbsent(key("missing", 1)));
       checks.run("overwrite", plain::overwrite);
       checks.run("delete", plain::delete);
       checks.run("binary-keys", plain::binaryKeys);
       checks.run("big-values", plain::bigValues);
-      checks.run("longest-key", () -> plain.longestKey(isV2 ? KEY_BYTES_MAX - PREFIX_BYTES : KEY_BYTES_MAX));
+      checks.run("longest-key", () -> plain.longestKey(isV2 ? MAX_KEY_BYTES - PREFIX_BYTES : MAX_KEY_BYTES));
       checks.run("batch-put-get", plain::batchPutGet);
       checks.run("batch-delete", plain::batchDelete);
       checks.run("scan", plain::scan);
@@ -80,9 +80,9 @@ final class RawApi {
     return checks.exitCode();
   }
 
-  /** Keeps each check in a range of its own. */
-  private static ByteString key(String area, int i) {
-    return ByteString.copyFromUtf8(String.format("raw/%s/%06d", area, i));
+  /** Returns the i-th key of a check. Each check uses its own key prefix. */
+  private static ByteString key(String keyPrefix, int i) {
+    return ByteString.copyFromUtf8(String.format("raw/%s/%06d", keyPrefix, i));
   }
 
   private static ByteString value(int i) {
@@ -94,40 +94,40 @@ final class RawApi {
   }
 
   /** Writes {@code count} keys and returns the pairs in order. */
-  private List<Pair> fill(String area, int count) {
+  private List<Pair> fill(String keyPrefix, int count) {
     Map<ByteString, ByteString> pairs = new LinkedHashMap<>();
     for (int i = 0; i < count; i++) {
-      pairs.put(key(area, i), value(i));
+      pairs.put(key(keyPrefix, i), value(i));
     }
     client.batchPut(pairs);
     return pairs.entrySet().stream().map(entry -> new Pair(entry.getKey(), entry.getValue())).toList();
   }
 
-  private void readsAs(ByteString key, ByteString want) {
-    equal("get " + key.toStringUtf8(), Optional.of(want), client.get(key));
+  private void expectValue(ByteString key, ByteString want) {
+    assertEquals("get " + key.toStringUtf8(), Optional.of(want), client.get(key));
   }
 
-  private void isAbsent(ByteString key) {
-    equal("get " + key.toStringUtf8(), Optional.empty(), client.get(key));
+  private void expectAbsent(ByteString key) {
+    assertEquals("get " + key.toStringUtf8(), Optional.empty(), client.get(key));
   }
 
   private void putGet() {
     client.put(key("put", 1), value(1));
-    readsAs(key("put", 1), value(1));
+    expectValue(key("put", 1), value(1));
   }
 
   private void overwrite() {
     for (int i = 0; i < 3; i++) {
       client.put(key("overwrite", 1), value(i));
-      readsAs(key("overwrite", 1), value(i));
+      expectValue(key("overwrite", 1), value(i));
     }
   }
 
   private void delete() {
     client.put(key("delete", 1), value(1));
     client.delete(key("delete", 1));
-    isAbsent(key("delete", 1));
-    // Deleting what is not there is no error.
+    expectAbsent(key("delete", 1));
+    // Deleting a missing key is not an error.
     client.delete(key("delete", 1));
   }
 
@@ -143,7 +143,7 @@ final class RawApi {
       client.put(keys.get(i), value(i));
     }
     for (int i = 0; i < keys.size(); i++) {
-      readsAs(keys.get(i), value(i));
+      expectValue(keys.get(i), value(i));
     }
     client.batchDelete(keys);
   }
@@ -167,54 +167,54 @@ final class RawApi {
     for (int i = 0; i < sizes.length; i++) {
       ByteString big = filled('a' + i, sizes[i]);
       client.put(key("big", i), big);
-      readsAs(key("big", i), big);
+      expectValue(key("big", i), big);
     }
     client.deleteRange(key("big", 0), key("big", sizes.length));
   }
 
-  private void longestKey(int bytesMax) throws Exception {
-    ByteString longest = ByteString.copyFromUtf8("raw/long/").concat(filled('k', bytesMax - 9));
+  private void longestKey(int maxBytes) throws Exception {
+    ByteString longest = ByteString.copyFromUtf8("raw/long/").concat(filled('k', maxBytes - 9));
     client.put(longest, value(1));
-    readsAs(longest, value(1));
+    expectValue(longest, value(1));
     ByteString tooLong = longest.concat(filled('k', 1));
-    throwsA(TiKVException.class, "a key that is too long", () -> client.put(tooLong, value(1)));
+    assertThrows(TiKVException.class, "a key that is too long", () -> client.put(tooLong, value(1)));
   }
 
   private void batchPutGet() {
     List<Pair> pairs = fill("batch", MANY_KEYS);
     List<ByteString> requested = new ArrayList<>(keys(pairs));
     requested.add(0, key("batch", MANY_KEYS + 1));
-    // The client cuts a batch into pieces and does not promise their order. A missing key is left out.
+    // The client splits a batch into requests and does not guarantee their order. Missing keys are omitted.
     List<Pair> got = new ArrayList<>(Pair.of(client.batchGet(requested)));
     got.sort((a, b) -> ByteString.unsignedLexicographicalComparator().compare(a.key(), b.key()));
-    equal("batch get", pairs, got);
+    assertEquals("batch get", pairs, got);
   }
 
   private void batchDelete() {
     List<Pair> pairs = fill("batch-delete", MANY_KEYS);
     // A copy, because the client removes elements from the list that it is given.
     client.batchDelete(new ArrayList<>(keys(pairs.subList(1, MANY_KEYS))));
-    equal("left", pairs.subList(0, 1), Pair.of(client.scan(key("batch-delete", 0), key("batch-delete", MANY_KEYS))));
+    assertEquals("left", pairs.subList(0, 1), Pair.of(client.scan(key("batch-delete", 0), key("batch-delete", MANY_KEYS))));
   }
 
   private void scan() {
     List<Pair> pairs = fill("scan", MANY_KEYS);
-    equal("range", pairs.subList(10, 1_100), Pair.of(client.scan(key("scan", 10), key("scan", 1_100))));
+    assertEquals("range", pairs.subList(10, 1_100), Pair.of(client.scan(key("scan", 10), key("scan", 1_100))));
     for (int limit : new int[] {1, 7, MANY_KEYS, 5_000}) {
       List<Pair> want = pairs.subList(0, Math.min(limit, MANY_KEYS));
-      equal("limit " + limit, want, Pair.of(client.scan(key("scan", 0), key("scan", MANY_KEYS), limit)));
+      assertEquals("limit " + limit, want, Pair.of(client.scan(key("scan", 0), key("scan", MANY_KEYS), limit)));
     }
-    equal("open end", pairs.subList(1_190, MANY_KEYS), Pair.of(client.scan(key("scan", 1_190), 10)));
-    equal("empty range", List.of(), client.scan(key("scan", 5), key("scan", 5)));
+    assertEquals("open end", pairs.subList(1_190, MANY_KEYS), Pair.of(client.scan(key("scan", 1_190), 10)));
+    assertEquals("empty range", List.of(), client.scan(key("scan", 5), key("scan", 5)));
     List<Pair> keysOnly = Pair.of(client.scan(key("scan", 0), key("scan", 20), true));
-    equal("keys", keys(pairs.subList(0, 20)), keys(keysOnly));
-    holds("keys without values", keysOnly.stream().allMatch(pair -> pair.value().isEmpty()));
+    assertEquals("keys", keys(pairs.subList(0, 20)), keys(keysOnly));
+    assertTrue("keys without values", keysOnly.stream().allMatch(pair -> pair.value().isEmpty()));
   }
 
   private void scanPrefix() {
     List<Pair> pairs = fill("prefix", 20);
     client.put(ByteString.copyFromUtf8("raw/prefix0"), value(1));
-    equal("prefix", pairs, Pair.of(client.scanPrefix(ByteString.copyFromUtf8("raw/prefix/"))));
+    assertEquals("prefix", pairs, Pair.of(client.scanPrefix(ByteString.copyFromUtf8("raw/prefix/"))));
   }
 
   private void batchScan() {
@@ -229,7 +229,7 @@ final class RawApi {
               .build());
     }
     List<List<Pair>> got = client.batchScan(options).stream().map(Pair::of).toList();
-    equal("batch scan", List.of(pairs.subList(0, 10), pairs.subList(60, 63), List.of()), got);
+    assertEquals("batch scan", List.of(pairs.subList(0, 10), pairs.subList(60, 63), List.of()), got);
   }
 
   /**
@@ -238,7 +238,7 @@ final class RawApi {
   private void scannedContents() {
     List<Pair> pairs = fill("contents", 25_000);
     List<Pair> got = Pair.of(client.scan(key("contents", 0), key("contents", 25_000)));
-    holds("25,000 scanned pairs are those that were written", pairs.equals(got));
+    assertTrue("25,000 scanned pairs are those that were written", pairs.equals(got));
   }
 
   private void deleteRange() {
@@ -246,60 +246,60 @@ final class RawApi {
     client.deleteRange(key("range", 5), key("range", 15));
     List<Pair> want = new ArrayList<>(pairs.subList(0, 5));
     want.addAll(pairs.subList(15, 20));
-    equal("left", want, Pair.of(client.scan(key("range", 0), key("range", 20))));
+    assertEquals("left", want, Pair.of(client.scan(key("range", 0), key("range", 20))));
     // A range may be written again immediately.
     client.put(key("range", 7), value(7));
-    readsAs(key("range", 7), value(7));
+    expectValue(key("range", 7), value(7));
     client.deletePrefix(ByteString.copyFromUtf8("raw/range/"));
-    equal("after the prefix", List.of(), client.scan(key("range", 0), key("range", 20)));
+    assertEquals("after the prefix", List.of(), client.scan(key("range", 0), key("range", 20)));
   }
 
   private void ttl() throws InterruptedException {
     ByteString name = key("ttl", 1);
     client.put(name, value(1), LONG_TTL_SECONDS);
     long left = client.getKeyTTL(name).orElseThrow();
-    holds("a TTL is not what was put: " + left, left <= LONG_TTL_SECONDS && left > LONG_TTL_SECONDS / 2);
+    assertTrue("a TTL is not what was put: " + left, left <= LONG_TTL_SECONDS && left > LONG_TTL_SECONDS / 2);
     // Without a TTL the value stays forever.
     client.put(name, value(2));
-    equal("no TTL", Optional.of(0L), client.getKeyTTL(name));
+    assertEquals("no TTL", Optional.of(0L), client.getKeyTTL(name));
     client.put(name, value(3), 1);
     while (client.get(name).isPresent()) {
       Thread.sleep(50);
     }
-    equal("the TTL of what has expired", Optional.empty(), client.getKeyTTL(name));
+    assertEquals("the TTL of what has expired", Optional.empty(), client.getKeyTTL(name));
   }
 
   private void ttlIsRejected() throws Exception {
-    throwsA(TiKVException.class, "a value that should expire", () -> client.put(key("ttl", 1), value(1), 100));
-    isAbsent(key("ttl", 1));
+    assertThrows(TiKVException.class, "a value that should expire", () -> client.put(key("ttl", 1), value(1), 100));
+    expectAbsent(key("ttl", 1));
   }
 
   private void compareAndSet() throws Exception {
     ByteString name = key("cas", 1);
     ByteString a = ByteString.copyFromUtf8("a");
     ByteString b = ByteString.copyFromUtf8("b");
-    conflictsWith(Optional.empty(), () -> client.compareAndSet(name, Optional.of(a), b));
-    isAbsent(name);
-    equal("put if absent", Optional.empty(), client.putIfAbsent(name, a));
-    equal("put if absent again", Optional.of(a), client.putIfAbsent(name, b));
-    conflictsWith(Optional.of(a), () -> client.compareAndSet(name, Optional.of(b), b));
+    expectConflict(Optional.empty(), () -> client.compareAndSet(name, Optional.of(a), b));
+    expectAbsent(name);
+    assertEquals("put if absent", Optional.empty(), client.putIfAbsent(name, a));
+    assertEquals("put if absent again", Optional.of(a), client.putIfAbsent(name, b));
+    expectConflict(Optional.of(a), () -> client.compareAndSet(name, Optional.of(b), b));
     client.compareAndSet(name, Optional.of(a), b);
-    readsAs(name, b);
+    expectValue(name, b);
     client.delete(name);
-    isAbsent(name);
+    expectAbsent(name);
   }
 
-  private static void conflictsWith(Optional<ByteString> previous, Checks.Body swap) throws Exception {
-    equal("previous", previous, throwsA(RawCASConflictException.class, "swap", swap).getPrevValue());
+  private static void expectConflict(Optional<ByteString> previous, Checks.Body swap) throws Exception {
+    assertEquals("previous", previous, assertThrows(RawCASConflictException.class, "swap", swap).getPrevValue());
   }
 
-  /** Callers race for every step of one number: each step is won exactly once. */
+  /** Callers race to increment one number. Each increment must succeed exactly once. */
   private void compareAndSetContended() throws Exception {
     int steps = 20;
     ByteString name = key("cas-contended", 1);
     client.put(name, value(0));
     List<Integer> wins = Collections.synchronizedList(new ArrayList<>());
-    inThreads(
+    runConcurrently(
         16,
         caller -> {
           for (int step = 0; step < steps; step++) {
@@ -312,23 +312,23 @@ final class RawApi {
           }
         });
     Collections.sort(wins);
-    equal("steps won", IntStream.range(0, steps).boxed().toList(), wins);
-    readsAs(name, value(steps));
+    assertEquals("steps won", IntStream.range(0, steps).boxed().toList(), wins);
+    expectValue(name, value(steps));
   }
 
   private void manyCallers() throws Exception {
     int callers = 64;
     int each = 50;
-    inThreads(
+    runConcurrently(
         callers,
         caller -> {
           for (int i = caller * each; i < (caller + 1) * each; i++) {
             client.put(key("callers", i), value(i));
-            readsAs(key("callers", i), value(i));
+            expectValue(key("callers", i), value(i));
           }
         });
     List<Pair> got = Pair.of(client.scan(key("callers", 0), key("callers", callers * each)));
-    equal("keys", IntStream.range(0, callers * each).mapToObj(i -> new Pair(key("callers", i), value(i))).toList(), got);
+    assertEquals("keys", IntStream.range(0, callers * each).mapToObj(i -> new Pair(key("callers", i), value(i))).toList(), got);
   }
 
   private interface Caller {
@@ -336,7 +336,7 @@ final class RawApi {
   }
 
   /** Runs a body in many threads concurrently and throws what any of them threw. */
-  private static void inThreads(int count, Caller body) throws Exception {
+  private static void runConcurrently(int count, Caller body) throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(count);
     try {
       List<Callable<Void>> tasks = new ArrayList<>();

@@ -1,8 +1,8 @@
 package stratakv;
 
-import static stratakv.Checks.equal;
-import static stratakv.Checks.holds;
-import static stratakv.Checks.throwsA;
+import static stratakv.Checks.assertEquals;
+import static stratakv.Checks.assertTrue;
+import static stratakv.Checks.assertThrows;
 
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -24,12 +24,12 @@ import org.tikv.shade.com.google.protobuf.ByteString;
 import org.tikv.txn.KVClient;
 import org.tikv.txn.TwoPhaseCommitter;
 
-/** Timestamps, and transactions put together from the parts of them that client-java has. */
+/** Checks timestamps, and transactions built from the low-level 2PC API of client-java. */
 final class TxnApi {
-  /** This client retries for this long even if the response is final. */
+  /** Retry budget. client-java uses all of it even for a non-retryable error. */
   private static final int BACK_OFF_MS = 5_000;
 
-  /** A lifetime of locks that no check waits out. */
+  /** A lock TTL that does not expire during a check. */
   private static final long LONG_LOCK_MS = 600_000;
 
   private static final long SHORT_LOCK_MS = 400;
@@ -44,7 +44,7 @@ final class TxnApi {
 
   static int run(String pd) throws Exception {
     Checks checks = new Checks();
-    try (TiSession session = TiSession.create(Main.patient(TiConfiguration.createDefault(pd)))) {
+    try (TiSession session = TiSession.create(Main.withLongTimeouts(TiConfiguration.createDefault(pd)))) {
       TxnApi api = new TxnApi(session);
       checks.run("timestamps-grow", api::timestampsGrow);
       checks.run("timestamps-of-many-callers", api::timestampsOfManyCallers);
@@ -60,28 +60,28 @@ final class TxnApi {
     return checks.exitCode();
   }
 
-  private static ByteString key(String area, int i) {
-    return ByteString.copyFromUtf8(String.format("txn/%s/%06d", area, i));
+  private static ByteString key(String keyPrefix, int i) {
+    return ByteString.copyFromUtf8(String.format("txn/%s/%06d", keyPrefix, i));
   }
 
   private static ByteString value(int i) {
     return ByteString.copyFromUtf8("value of " + i);
   }
 
-  private static List<Pair> pairs(String area, int count, int valuesFrom) {
-    return IntStream.range(0, count).mapToObj(i -> new Pair(key(area, i), value(valuesFrom + i))).toList();
+  private static List<Pair> pairs(String keyPrefix, int count, int valuesFrom) {
+    return IntStream.range(0, count).mapToObj(i -> new Pair(key(keyPrefix, i), value(valuesFrom + i))).toList();
   }
 
   private BackOffer backOffer() {
     return ConcreteBackOffer.newCustomBackOff(BACK_OFF_MS, session.getPDClient().getClusterId());
   }
 
-  /** Each of these opens a TSO stream, sends one request, half-closes it and expects it to end after one response. */
+  /** Gets a timestamp. Each call opens a TSO stream, sends one request, half-closes it and expects one response. */
   private long now() {
     return session.getTimestamp().getVersion();
   }
 
-  /** A transaction in its steps. The first pair is the primary; an empty value deletes. */
+  /** A transaction that is driven step by step. The first pair is the primary; an empty value is a delete. */
   private final class Txn implements AutoCloseable {
     private final long startTs;
     private final List<Pair> pairs;
@@ -132,15 +132,15 @@ final class TxnApi {
     }
   }
 
-  private List<Pair> scan(String area, long version) {
-    return Pair.of(client.scan(key(area, 0), key(area, 999_999), version));
+  private List<Pair> scan(String keyPrefix, long version) {
+    return Pair.of(client.scan(key(keyPrefix, 0), key(keyPrefix, 999_999), version));
   }
 
   private void timestampsGrow() {
     long last = 0;
     for (int i = 0; i < 200; i++) {
       long next = now();
-      holds("a timestamp went back", next > last);
+      assertTrue("a timestamp went back", next > last);
       last = next;
     }
   }
@@ -153,32 +153,32 @@ final class TxnApi {
     Set<Long> all = new HashSet<>();
     for (CompletableFuture<List<Long>> caller : callers) {
       List<Long> own = caller.join();
-      equal("a caller's timestamps in order", own.stream().sorted().toList(), own);
+      assertEquals("a caller's timestamps in order", own.stream().sorted().toList(), own);
       all.addAll(own);
     }
-    equal("different timestamps", 400, all.size());
+    assertEquals("different timestamps", 400, all.size());
   }
 
   private void commitAndRead() throws Exception {
     List<Pair> pairs = pairs("commit", 10, 0);
     commit(pairs);
-    equal("scan", pairs, scan("commit", now()));
-    equal("get", value(3), client.get(key("commit", 3), now()));
+    assertEquals("scan", pairs, scan("commit", now()));
+    assertEquals("get", value(3), client.get(key("commit", 3), now()));
     // This client shows a missing key as an empty value.
-    equal("missing", ByteString.EMPTY, client.get(key("commit", 10), now()));
-    equal("snapshot", value(4), session.createSnapshot().get(key("commit", 4)));
+    assertEquals("missing", ByteString.EMPTY, client.get(key("commit", 10), now()));
+    assertEquals("snapshot", value(4), session.createSnapshot().get(key("commit", 4)));
   }
 
   private void delete() throws Exception {
     commit(pairs("delete", 3, 0));
     commit(List.of(new Pair(key("delete", 0), ByteString.EMPTY), new Pair(key("delete", 2), ByteString.EMPTY)));
-    equal("left", List.of(new Pair(key("delete", 1), value(1))), scan("delete", now()));
+    assertEquals("left", List.of(new Pair(key("delete", 1), value(1))), scan("delete", now()));
   }
 
   private void largeTransaction() throws Exception {
     List<Pair> pairs = pairs("large", 5_000, 0);
     commit(pairs);
-    holds("5,000 keys read back as committed", pairs.equals(scan("large", now())));
+    assertTrue("5,000 keys read back as committed", pairs.equals(scan("large", now())));
   }
 
   private void oldSnapshot() throws Exception {
@@ -187,9 +187,9 @@ final class TxnApi {
       before.add(now());
       commit(pairs("snapshot", 2, 10 * i));
     }
-    equal("before the first write", List.of(), scan("snapshot", before.get(0)));
+    assertEquals("before the first write", List.of(), scan("snapshot", before.get(0)));
     for (int i = 1; i < 5; i++) {
-      equal("before write " + i, pairs("snapshot", 2, 10 * (i - 1)), scan("snapshot", before.get(i)));
+      assertEquals("before write " + i, pairs("snapshot", 2, 10 * (i - 1)), scan("snapshot", before.get(i)));
     }
   }
 
@@ -201,15 +201,15 @@ final class TxnApi {
     List<Pair> got = new ArrayList<>(Pair.of(client.batchGet(backOffer(), requested, now())));
     got.removeIf(pair -> pair.value().isEmpty());
     got.sort((a, b) -> ByteString.unsignedLexicographicalComparator().compare(a.key(), b.key()));
-    equal("batch get", pairs, got);
+    assertEquals("batch get", pairs, got);
   }
 
   private void writeConflict() throws Exception {
     try (Txn late = new Txn(pairs("conflict", 1, 2), LONG_LOCK_MS)) {
       commit(pairs("conflict", 1, 1));
-      throwsA(TiBatchWriteException.class, "a prewrite after a commit", late::prewrite);
+      assertThrows(TiBatchWriteException.class, "a prewrite after a commit", late::prewrite);
     }
-    equal("after the conflict", pairs("conflict", 1, 1), scan("conflict", now()));
+    assertEquals("after the conflict", pairs("conflict", 1, 1), scan("conflict", now()));
   }
 
   private void deadBeforeCommit() throws Exception {
@@ -218,12 +218,12 @@ final class TxnApi {
     try (Txn dead = new Txn(pairs("dead", 3, 100), SHORT_LOCK_MS)) {
       dead.prewrite();
       TimeUnit.MILLISECONDS.sleep(2 * SHORT_LOCK_MS);
-      equal("scan over dead locks", old, scan("dead", now()));
-      equal("get", value(0), client.get(key("dead", 0), now()));
-      throwsA(KeyException.class, "the commit of what was rolled back", dead::commitPrimary);
+      assertEquals("scan over dead locks", old, scan("dead", now()));
+      assertEquals("get", value(0), client.get(key("dead", 0), now()));
+      assertThrows(KeyException.class, "the commit of what was rolled back", dead::commitPrimary);
     }
     commit(pairs("dead", 3, 200));
-    equal("written again", pairs("dead", 3, 200), scan("dead", now()));
+    assertEquals("written again", pairs("dead", 3, 200), scan("dead", now()));
   }
 
   private void deadAfterPrimary() throws Exception {
@@ -233,6 +233,6 @@ final class TxnApi {
       dead.prewrite();
       dead.commitPrimary();
     }
-    equal("scan over locks of a committed transaction", pairs, scan("primary", now()));
+    assertEquals("scan over locks of a committed transaction", pairs, scan("primary", now()));
   }
 }

@@ -17,19 +17,19 @@ import (
 // callersPerWorker is the number of concurrent callers in each process.
 const callersPerWorker = 8
 
-// gracePeriod is how long a caller keeps trying after the end for its first successful increment.
+// gracePeriod is how long a caller without a successful increment keeps trying after the deadline.
 const gracePeriod = 30 * time.Second
 
-// bumper implements one way to increment counters.
-type bumper struct {
+// incrementer implements one way to increment counters.
+type incrementer struct {
 	mode string
 	rev  revision.Revision
 	raw  *rawkv.Client
 	txn  *txnkv.Client
 }
 
-func open(pd, mode string, rev revision.Revision) (*bumper, error) {
-	b := &bumper{mode: mode, rev: rev}
+func open(pd, mode string, rev revision.Revision) (*incrementer, error) {
+	b := &incrementer{mode: mode, rev: rev}
 	var err error
 	switch mode {
 	case "raw-cas":
@@ -47,7 +47,7 @@ func open(pd, mode string, rev revision.Revision) (*bumper, error) {
 	return b, nil
 }
 
-func (b *bumper) close() {
+func (b *incrementer) close() {
 	if b.raw != nil {
 		b.raw.Close()
 	}
@@ -56,9 +56,9 @@ func (b *bumper) close() {
 	}
 }
 
-func (b *bumper) key(i int) []byte { return fmt.Appendf(nil, "counters/%s/%d", b.mode, i) }
+func (b *incrementer) key(i int) []byte { return fmt.Appendf(nil, "counters/%s/%d", b.mode, i) }
 
-func (b *bumper) reset(ctx context.Context) error {
+func (b *incrementer) reset(ctx context.Context) error {
 	if b.raw != nil {
 		for i := range counterCount {
 			if err := b.raw.Put(ctx, b.key(i), []byte("0")); err != nil {
@@ -80,7 +80,7 @@ func (b *bumper) reset(ctx context.Context) error {
 }
 
 // sum reads all counters in one snapshot.
-func (b *bumper) sum(ctx context.Context) (int64, error) {
+func (b *incrementer) sum(ctx context.Context) (int64, error) {
 	var sum int64
 	read := func(key []byte) ([]byte, error) { return b.raw.Get(ctx, key) }
 	if b.txn != nil {
@@ -92,11 +92,11 @@ func (b *bumper) sum(ctx context.Context) (int64, error) {
 		read = func(key []byte) ([]byte, error) { return b.rev.Get(ctx, txn, key) }
 	}
 	for i := range counterCount {
-		held, err := read(b.key(i))
+		stored, err := read(b.key(i))
 		if err != nil {
 			return 0, err
 		}
-		count, err := strconv.ParseInt(string(held), 10, 64)
+		count, err := strconv.ParseInt(string(stored), 10, 64)
 		if err != nil {
 			return 0, fmt.Errorf("counter %d: %w", i, err)
 		}
@@ -105,7 +105,7 @@ func (b *bumper) sum(ctx context.Context) (int64, error) {
 	return sum, nil
 }
 
-func (b *bumper) bumpUntil(end time.Time, seed int64) (outcome, error) {
+func (b *incrementer) incrementUntil(end time.Time, seed int64) (outcome, error) {
 	ctx := context.Background()
 	var total outcome
 	var mutex sync.Mutex
@@ -114,27 +114,27 @@ func (b *bumper) bumpUntil(end time.Time, seed int64) (outcome, error) {
 	for caller := range callersPerWorker {
 		rng := rand.New(rand.NewSource(seed*1000 + int64(caller)))
 		group.Go(func() {
-			var own outcome
+			var counts outcome
 			// On a busy machine a caller can lose every race until the others stop.
-			isDue := func() bool {
+			shouldContinue := func() bool {
 				now := time.Now()
-				return now.Before(end) || (own.acknowledged == 0 && now.Before(end.Add(gracePeriod)))
+				return now.Before(end) || (counts.acknowledged == 0 && now.Before(end.Add(gracePeriod)))
 			}
-			for isDue() {
-				bump := b.bumpTwo
+			for shouldContinue() {
+				increment := b.incrementTwo
 				if b.raw != nil {
-					bump = b.bumpOne
+					increment = b.incrementOne
 				}
-				if err := bump(ctx, rng, &own); err != nil {
+				if err := increment(ctx, rng, &counts); err != nil {
 					failures <- err
 					return
 				}
 			}
 			mutex.Lock()
 			defer mutex.Unlock()
-			total.acknowledged += own.acknowledged
-			total.undetermined += own.undetermined
-			total.conflicts += own.conflicts
+			total.acknowledged += counts.acknowledged
+			total.undetermined += counts.undetermined
+			total.conflicts += counts.conflicts
 		})
 	}
 	group.Wait()
@@ -142,8 +142,8 @@ func (b *bumper) bumpUntil(end time.Time, seed int64) (outcome, error) {
 	return total, <-failures
 }
 
-// bumpTwo increments two different counters in one transaction. The caller retries on a conflict.
-func (b *bumper) bumpTwo(ctx context.Context, rng *rand.Rand, own *outcome) error {
+// incrementTwo increments two different counters in one transaction. The caller retries on a conflict.
+func (b *incrementer) incrementTwo(ctx context.Context, rng *rand.Rand, counts *outcome) error {
 	txn, err := b.txn.Begin()
 	if err != nil {
 		return err
@@ -153,11 +153,11 @@ func (b *bumper) bumpTwo(ctx context.Context, rng *rand.Rand, own *outcome) erro
 	first := rng.Intn(counterCount)
 	second := (first + 1 + rng.Intn(counterCount-1)) % counterCount
 	for _, i := range []int{first, second} {
-		held, err := b.rev.Get(ctx, txn, b.key(i))
+		stored, err := b.rev.Get(ctx, txn, b.key(i))
 		if err != nil {
 			return err
 		}
-		count, err := strconv.ParseInt(string(held), 10, 64)
+		count, err := strconv.ParseInt(string(stored), 10, 64)
 		if err != nil {
 			return err
 		}
@@ -167,35 +167,35 @@ func (b *bumper) bumpTwo(ctx context.Context, rng *rand.Rand, own *outcome) erro
 	}
 	switch err := txn.Commit(ctx); {
 	case err == nil:
-		own.acknowledged += 2
+		counts.acknowledged += 2
 	case tikverr.IsErrorUndetermined(err):
-		own.undetermined += 2
+		counts.undetermined += 2
 	default:
 		// The client reports that the transaction failed, so it must not have been applied.
-		own.conflicts++
+		counts.conflicts++
 	}
 	return nil
 }
 
-// bumpOne increments one counter by compare-and-swap, once. A swap that failed in transit may have happened.
-func (b *bumper) bumpOne(ctx context.Context, rng *rand.Rand, own *outcome) error {
+// incrementOne increments one counter by compare-and-swap, once. A swap that failed in transit may have happened.
+func (b *incrementer) incrementOne(ctx context.Context, rng *rand.Rand, counts *outcome) error {
 	key := b.key(rng.Intn(counterCount))
-	held, err := b.raw.Get(ctx, key)
+	stored, err := b.raw.Get(ctx, key)
 	if err != nil {
 		return err
 	}
-	count, err := strconv.ParseInt(string(held), 10, 64)
+	count, err := strconv.ParseInt(string(stored), 10, 64)
 	if err != nil {
 		return err
 	}
-	_, swapped, err := b.raw.CompareAndSwap(ctx, key, held, strconv.AppendInt(nil, count+1, 10))
+	_, swapped, err := b.raw.CompareAndSwap(ctx, key, stored, strconv.AppendInt(nil, count+1, 10))
 	switch {
 	case err != nil:
-		own.undetermined++
+		counts.undetermined++
 	case swapped:
-		own.acknowledged++
+		counts.acknowledged++
 	default:
-		own.conflicts++
+		counts.conflicts++
 	}
 	return nil
 }
